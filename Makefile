@@ -40,7 +40,7 @@ test-ci: test
 	  $(BIN)/python $(PYTEST) --quiet --durations 10 -m 'slow and not long'; tests=$$?; \
 	  wait $$mypy; types=$$?; cat build/platforms.txt; exit $$((tests || types))
 
-# Further seeds and sizes, the README's installs, real servers, and many more hostile inputs, other ones each time.
+# Further seeds and sizes, every way to install, real servers, and many more hostile inputs, other ones each time.
 test-long: $(VENV)/.installed-test $(VENV)/.installed-install $(CLIENTS)/.installed
 	NODE_PATH="$(abspath $(CLIENTS))/node_modules" QUIX_PYTHON="$(abspath $(CLIENTS))/bin/python" $(BIN)/python $(PYTEST) -m long
 	$(BIN)/python -m pytest --numprocesses auto -m '' --hypothesis-profile=long tests/playground/cli/test_hostile_input.py

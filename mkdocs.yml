@@ -21,40 +21,6 @@ theme:
 
 plugins:
   - search
-  - redirects:
-      # The pages that a release had under another name, or apart.
-      redirect_maps:
-        design/invariants-and-races.md: design/how-bugs-are-found.md
-        guide/break.md: guide/fault-injection.md
-        guide/check.md: guide/checking-histories.md
-        guide/client-tests.md: guide/real-clients.md
-        guide/clients.md: guide/real-clients.md
-        guide/finding-bugs-in-a-node.md: guide/test-your-code.md
-        guide/first-ten-minutes.md: guide/dashboard.md
-        guide/judge.md: guide/reports-and-verdicts.md
-        guide/kafka.md: guide/real-clients.md
-        guide/maelstrom.md: guide/your-own-nodes.md
-        guide/museum.md: design/how-bugs-are-found.md
-        guide/own-node.md: guide/your-own-nodes.md
-        guide/own-system.md: guide/system-as-a-plug-in.md
-        guide/planted-bugs.md: design/how-bugs-are-found.md
-        guide/programs.md: guide/python-services.md
-        guide/saved-runs.md: guide/time-travel.md
-        guide/script.md: guide/scenarios.md
-        guide/search.md: guide/model-checking.md
-        guide/show.md: guide/sharing-on-the-web.md
-        guide/shrink.md: guide/sweeps.md
-        guide/shrinking.md: guide/sweeps.md
-        guide/storms.md: guide/random-faults.md
-        guide/sweep.md: guide/sweeps.md
-        guide/teach.md: guide/lessons.md
-        guide/test.md: guide/pytest-plugin.md
-        guide/time.md: guide/time-travel.md
-        guide/watch.md: guide/dashboard.md
-        guide/ways-to-test.md: guide/test-your-code.md
-        guide/why.md: guide/finding-the-cause.md
-        guide/write-a-lab.md: teaching.md
-        reference/promises.md: reference/compatibility.md
 
 markdown_extensions:
   - pymdownx.highlight
@@ -71,70 +37,42 @@ validation:
 
 nav:
   - Home: index.md
-  - Watch and learn:
+  - Watch:
       - guide/dashboard.md
-      - guide/time-travel.md
-      - guide/sharing-on-the-web.md
-      - course.md
-      - guide/lessons.md
-      - guide/walkthroughs.md
-      - guide/labs.md
-      - teaching.md
-      - guide/windows-and-macos.md
-  - Chaos testing:
-      - guide/scenarios.md
-      - guide/fault-injection.md
+  - Script faults:
+      - guide/chaos-scripts.md
+      - guide/reports.md
       - guide/what-if.md
       - guide/your-kafka.md
-      - guide/load.md
-      - guide/reports-and-verdicts.md
-      - guide/random-faults.md
-      - guide/sweeps.md
-      - guide/finding-the-cause.md
-      - guide/model-checking.md
-  - Test your own code:
-      - guide/test-your-code.md
-      - guide/your-own-cluster.md
-      - guide/python-services.md
-      - guide/real-clients.md
-      - guide/pytest-plugin.md
-      - guide/trio-programs.md
-      - guide/your-own-nodes.md
-      - guide/your-own-rules.md
+      - guide/rare-failures.md
+  - Learn and teach:
+      - guide/lessons.md
+      - guide/walkthroughs.md
+      - guide/teaching.md
+  - Write code:
+      - guide/your-own-code.md
+      - guide/trio-and-pytest.md
       - guide/checking-histories.md
+      - guide/plug-ins.md
   - Systems:
       - systems/ring.md
       - systems/raft.md
       - systems/broker.md
-      - systems/keeper.md
-      - systems/paxos.md
-      - systems/synod.md
-      - systems/primary-backup.md
-      - systems/redis-server.md
-      - systems/balancer.md
-      - guide/system-as-a-plug-in.md
+      - systems/other-systems.md
+      - reference/compared.md
   - Reference:
       - reference/command-line.md
-      - reference/screen.md
-      - reference/commands.md
-      - reference/conditions.md
-      - reference/figures.md
+      - reference/script-language.md
       - reference/settings.md
-      - reference/clusters.md
+      - reference/metrics.md
       - reference/checks.md
-      - reference/protocols.md
-      - reference/compared.md
-      - reference/nodes.md
-      - reference/playground-test.md
-      - reference/programs.md
-      - reference/variables.md
-      - reference/grpc.md
+      - reference/code-under-test.md
       - reference/lesson-files.md
-      - reference/limits.md
       - reference/api.md
+      - reference/limits.md
       - reference/compatibility.md
-      - glossary.md
-  - Design:
-      - design/architecture.md
-      - design/how-bugs-are-found.md
-      - design/speed.md
+      - reference/glossary.md
+  - Contributing:
+      - contributing/architecture.md
+      - contributing/recipes.md
+      - contributing/speed.md

@@ -42,7 +42,7 @@ NEED_LINUX = ["playground/cli/test_hostile_input.py", "playground/cli/test_unwan
 """They watch processes through /proc."""
 NEED_UNIX = [
     "test_install.py",
-    "test_readme.py",
+    "test_manual.py",
     "tui/test_monkey.py",
     "tui/test_terminal.py",
 ]

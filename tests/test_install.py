@@ -1,4 +1,4 @@
-"""What is built from the source installs outside of it, in each way that the README names, and works there.
+"""What is built from the source installs outside of it, in each way that the manual names, and works there.
 
 All of this needs a package index and takes minutes, so `make test-long` runs it.
 """
@@ -18,10 +18,14 @@ from pathlib import Path
 
 import pytest
 from helpers import manual
+from helpers.browser import chromium
 from helpers.screen.real_terminal import keys_in_a_terminal
+from helpers.static_site import Page, served
 
 ROOT = Path(__file__).parent.parent
 README = (ROOT / "README.md").read_text(encoding="utf-8")
+FIRST_STEPS = (ROOT / "docs" / "index.md").read_text(encoding="utf-8")
+PYTEST_GUIDE = (ROOT / "docs" / "guide" / "trio-and-pytest.md").read_text(encoding="utf-8")
 PACKAGES = ("algorithms", "cluster_playground", "nodes", "playground", "tui")
 MADE = (
     ".git",
@@ -40,6 +44,8 @@ USES = Path(__file__).with_name("helpers") / "extras"
 """Programs that use the extras."""
 FOR_CONTRIBUTORS = ("test", "fast", "install", "docs", "bench")
 """The extras that begin like this are installed by `make`, with the constraints."""
+KEYS = [("n1", " "), ("", ":kill n1\r"), ("kill n1", "\x1b"), ("", "?"), ("Kill", "\x1b"), ("", "\x11")]
+"""A short visit to the dashboard: the text to wait for, and then the keys to press."""
 
 pytestmark = [pytest.mark.long, pytest.mark.outside]
 
@@ -75,6 +81,32 @@ def elsewhere(tmp_path: Path) -> Path:
     return tmp_path / "elsewhere"
 
 
+def assert_works_without_its_source(package: str, source: Path, elsewhere: Path) -> None:
+    """Install the package, delete its source, and use the README's script, a lesson, the dashboard and the site."""
+    environment = source.parent / "environment"
+    run(f"{sys.executable} -m venv {environment}", elsewhere)
+    run(f"{environment}/bin/python -m pip install --constraint {source}/constraints.txt {package}", elsewhere)
+    shutil.rmtree(source)
+
+    playground = environment / "bin" / "playground"
+    manual.write_files(manual.files(README), elsewhere)
+    assert "✓ outage.chaos" in run(f"{playground} run outage.chaos", elsewhere)
+    assert "raft-leader-crash" in run(f"{playground} list", elsewhere)
+    assert "first-look" in run(f"{playground} learn", elsewhere)
+    run(f"{playground} learn first-look --check", elsewhere)
+    assert keys_in_a_terminal([str(playground)], KEYS, elsewhere) == 0
+
+    if shutil.which("npm") is None:
+        pytest.skip("npm is not installed")
+    run(f"{playground} web --static site", elsewhere, XDG_CACHE_HOME=str(ROOT / "build" / "cache"))
+    with served(elsewhere / "site") as address, chromium(elsewhere / "profile") as browser:
+        page = Page(browser, address, elsewhere)
+        page.open()
+        page.until("x: kill n3")
+        page.press("x")
+        page.until("has lost its leader")
+
+
 def test_the_packages_have_all_files_and_the_wheel_works_in_an_empty_folder(source: Path, elsewhere: Path) -> None:
     """The wheel is built from the source distribution, so that one is complete as well."""
     expected, dist = files(source), source.parent / "dist"
@@ -85,16 +117,12 @@ def test_the_packages_have_all_files_and_the_wheel_works_in_an_empty_folder(sour
     with zipfile.ZipFile(wheel) as zipped:
         assert {name for name in expected if name.startswith(PACKAGES)} - {*zipped.namelist()} == set()
 
-    environment = source.parent / "environment"
-    run(f"{sys.executable} -m venv {environment}", elsewhere)
-    run(f"{environment}/bin/python -m pip install --constraint {source}/constraints.txt {wheel}", elsewhere)
-    shutil.rmtree(source)
-    playground = environment / "bin" / "playground"
-    assert "✓ raft-leader-crash" in run(f"{playground} run raft-leader-crash", elsewhere)
-    assert "raft-leader-crash" in run(f"{playground} list", elsewhere)
-    assert "first-look" in run(f"{playground} learn", elsewhere)
-    run(f"{playground} learn first-look --check", elsewhere)
-    run(f"{environment}/bin/python -c 'import tui.app'", elsewhere)
+    assert_works_without_its_source(str(wheel), source, elsewhere)
+
+
+def test_a_git_url_installs_and_works_in_an_empty_folder(source: Path, elsewhere: Path) -> None:
+    run("git init -q && git add . && git -c user.name=test -c user.email=test@example.invalid commit -qm all", source)
+    assert_works_without_its_source(f"git+{source.as_uri()}", source, elsewhere)
 
 
 def test_the_lowest_allowed_versions_give_the_same_run_and_open_the_screen(source: Path, elsewhere: Path) -> None:
@@ -118,8 +146,7 @@ def test_the_lowest_allowed_versions_give_the_same_run_and_open_the_screen(sourc
         "-h",
     ):
         run(f"{playground} {command}", elsewhere)
-    keys = [("n1", " "), ("", ":kill n1\r"), ("kill n1", "\x1b"), ("", "?"), ("Kill", "\x1b"), ("", "\x11")]
-    assert keys_in_a_terminal([str(playground)], keys, elsewhere) == 0
+    assert keys_in_a_terminal([str(playground)], KEYS, elsewhere) == 0
 
 
 def test_the_newest_allowed_versions_run_the_readme_and_every_extra(source: Path, elsewhere: Path) -> None:
@@ -138,7 +165,7 @@ def test_the_newest_allowed_versions_run_the_readme_and_every_extra(source: Path
     packages = f"'{source}[{','.join(uses)}]' pytest pytest-trio kafka-python"
     run(f"uv pip install --python {programs}/python --upgrade {packages}", elsewhere)
     shutil.copytree(USES, elsewhere, dirs_exist_ok=True)
-    manual.write_files(manual.files(README), elsewhere)
+    manual.write_files(manual.files(README) | {"test_outage.py": manual.files(PYTEST_GUIDE)["test_outage.py"]}, elsewhere)
 
     path = f"{programs}{os.pathsep}{os.environ['PATH']}"
     assert "✓ outage.chaos" in run("playground run outage.chaos", elsewhere, PATH=path)
@@ -149,7 +176,7 @@ def test_the_newest_allowed_versions_run_the_readme_and_every_extra(source: Path
         run(command, elsewhere, PATH=path)
 
 
-@pytest.mark.parametrize("command", re.findall(r"^(.* install \.)", README, re.MULTILINE))
+@pytest.mark.parametrize("command", re.findall(r"^(.* install \.)", FIRST_STEPS, re.MULTILINE))
 def test_each_way_to_install_it_gives_a_command_that_works(command: str, source: Path, elsewhere: Path) -> None:
     places = source.parent
     run(f"{sys.executable} -m venv {places}/environment", elsewhere)
@@ -163,7 +190,7 @@ def test_each_way_to_install_it_gives_a_command_that_works(command: str, source:
 @pytest.mark.parametrize("command", ["make play", "uvx --from . playground", "uv run playground"])
 def test_a_command_that_installs_and_opens_it_works(command: str, source: Path) -> None:
     """Without a terminal it plays a scenario in place of the screen."""
-    assert command in README
+    assert command in README + FIRST_STEPS
     assert "✓ raft-leader-crash" in run(command, source)
 
 

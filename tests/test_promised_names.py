@@ -26,14 +26,14 @@ class Pump:
     def start(self): ...
     def prime(self): ...
 """
-GUIDE = "docs/guide/trio-programs.md"
+GUIDE = "docs/guide/trio-and-pytest.md"
 IMPORTS_DRAIN = "```python\nfrom nodes.novelty import drain\n```"
 DRAIN = ["drain(node, timeout=...)"]
 PAGES = {
     "no page": (GUIDE, "", []),
     "prose": (GUIDE, "A Pump can drain a node, see `nodes/novelty.py`.", []),
     "a word without its module": (GUIDE, "Type `drain`.", []),
-    "a design document": ("docs/design/architecture.md", IMPORTS_DRAIN, []),
+    "a design document": ("docs/contributing/architecture.md", IMPORTS_DRAIN, []),
     "an example": ("examples/README.md", IMPORTS_DRAIN, []),
     "an import": (GUIDE, IMPORTS_DRAIN, DRAIN),
     "a dotted path": (GUIDE, "Call `nodes.novelty.drain`.", DRAIN),
@@ -118,7 +118,7 @@ def test_the_manual_shows_every_export(shown_places):
 
 @pytest.mark.slow
 def test_the_manual_shows_every_tile_part_in_the_guide(shown_places):
-    guide = (ROOT / "docs" / "guide" / "system-as-a-plug-in.md").read_text("utf-8")
+    guide = (ROOT / "docs" / "guide" / "plug-ins.md").read_text("utf-8")
     rows = re.findall(r"^\| `(tui\.tiles\.[\w.]+)` \| (.*?) \|", guide, re.MULTILINE)
     listed = {f"{module}:{name}" for module, names in rows for name in re.findall(r"`(\w+)`", names)}
     assert listed

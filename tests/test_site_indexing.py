@@ -1,4 +1,4 @@
-"""The site says how to install the playground, and its pages can be found and previewed."""
+"""The site's pages can be found and previewed."""
 
 from __future__ import annotations
 
@@ -15,14 +15,6 @@ from playground.teaching.lessons.web import web_page
 
 ROOT = Path(__file__).parents[1]
 INDEXING = runpy.run_path(str(ROOT / "docs" / "indexing.py"))
-
-
-def install_commands(page):
-    return set(re.findall(r"^(\S.* install \S+)(?: +#.*)?$", (ROOT / page).read_text("utf-8"), re.MULTILINE))
-
-
-def test_the_home_page_installs_the_playground_as_the_readme_does():
-    assert set() < install_commands("docs/index.md") <= install_commands("README.md")
 
 
 def test_every_page_of_the_manual_has_a_description_of_its_own():

@@ -12,7 +12,7 @@ from helpers.manual import ROOT, blocks
 import playground
 
 REFERENCE = "docs/reference/api.md"
-PAGES = ("README.md", "docs/guide/pytest-plugin.md", "docs/guide/trio-programs.md")
+PAGES = ("docs/guide/trio-and-pytest.md",)
 
 BEYOND_THE_PAGES = """
 from typing import assert_type

@@ -19,7 +19,7 @@ API_REFERENCE = "docs/reference/api.md"
 GUIDES = "docs/guide/*.md"
 EXAMPLE_PLUG_INS = "tests/outside_system/*/*.py"
 """The guide to plug-ins omits its imports, and refers to these files for them."""
-PYTHON_GUIDES = ("system-as-a-plug-in.md", "trio-programs.md", "pytest-plugin.md", "model-checking.md")
+PYTHON_GUIDES = ("plug-ins.md", "trio-and-pytest.md", "rare-failures.md")
 """In these guides, a capitalized name in backticks is a class. Elsewhere, most such names are message types."""
 PASSED_TO_USERS = (
     "playground.testing.trial:CheckedCluster",

@@ -31,6 +31,22 @@ def blocks(kind: str, text: str) -> list[str]:
     return re.findall(rf"^```{kind}\n(.*?)^```$", text, re.DOTALL | re.MULTILINE)
 
 
+def sections(text: str) -> dict[str, str]:
+    """The text under each `##` heading, by that heading. The text before the first one has the heading ""."""
+    found = {"": ""}
+    heading = ""
+    # A fenced block is one piece, since a script's comment looks like a heading.
+    for piece in re.finditer(r"^(`{3,})\w*\n(?s:.*?)^\1\n|^## (.*)\n|.*\n", text, re.MULTILINE):
+        heading = piece[2] or heading
+        found[heading] = found.get(heading, "") + piece[0]
+    return found
+
+
+def anchor_of(heading: str) -> str:
+    """The anchor of a heading, as GitHub and MkDocs make it."""
+    return re.sub(r"[^\w -]", "", heading.lower()).replace(" ", "-")
+
+
 def files(text: str) -> dict[str, str]:
     """The blocks that follow "`NAME.EXTENSION`:", by that name, and the examples that the page uses."""
     found = re.findall(r"`((?:[\w-]+/)*[\w-]+\.\w+)`:\n\n(`{3,})\w+\n(.*?)^\2$", text, re.DOTALL | re.MULTILINE)

@@ -2,12 +2,12 @@
 
 Their commands run, their scenarios pass, their Python works, their generated tables are up to date.
 
-- A ```console block is a transcript: lines after `$ ` are run, in one folder for each page; `$ echo $?` is the exit
-  code of the command before. Other lines are whole lines of the output, in this order. `...` stands for anything, and
-  what `VARYING` matches may differ.
+- A ```console block is a transcript: lines after `$ ` are run, and `$ echo $?` is the exit code of the command before.
+  Other lines are whole lines of the output, in this order. `...` stands for anything, and what `VARYING` matches may
+  differ. Each `##` section runs in a fresh directory, because readers jump to a section.
 - A ```steps block is typed into the console of the default cluster; those of one page follow each other.
 - A block that follows "`NAME.EXTENSION`:" is a file, which the page's commands find.
-- What needs a network or a terminal is a ```sh block, and is not run here; `test_install.py` runs the README's.
+- What needs a network or a terminal is a ```sh block, and is not run here; `test_install.py` runs the installs.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ from pathlib import Path
 import click
 import msgspec
 import pytest
-from helpers.manual import ONLY_OUR_PLUGIN, blocks, dialogues, files_of, pages, run, write_files
+from helpers.manual import ONLY_OUR_PLUGIN, anchor_of, blocks, dialogues, files_of, pages, run, sections, write_files
 from helpers.small_clusters import side_by_side
 from helpers.tiers import cases
 
@@ -94,31 +94,35 @@ def test_a_fragment_of_a_line_is_no_transcript() -> None:
         assert_in_order(["5 seeds"], "5 of 5 seeds passed", "")
 
 
-TRANSCRIPTS = pages()
-COSTLY_PAGES = (
-    "docs/guide/python-services.md",
-    "docs/guide/your-own-cluster.md",
-    "docs/guide/what-if.md",
-    "examples/README.md",
-)
-"""Their commands run many seeds."""
-QUICK = ("docs/guide/random-faults.md",)
+TRANSCRIPTS = {
+    f"{page}#{anchor_of(heading)}": transcripts
+    for page in pages()
+    for heading, text in sections(ALL[page]).items()
+    if (transcripts := blocks("console", text))
+}
+"""The transcripts of each section, by the section's address."""
+COSTLY = ()
+"""The commands of these sections run many seeds."""
+QUICK = ()
 
 
 @pytest.mark.parametrize(
-    ("name", "warm"),
+    ("section", "warm"),
     cases(
-        quick=[(name, True) for name in QUICK],
-        slow=[(name, True) for name in TRANSCRIPTS if name not in (*QUICK, *COSTLY_PAGES)],
-        # One page also starts a fresh interpreter for each command, as a user's shell does.
-        long=[*((name, True) for name in COSTLY_PAGES), ("README.md", False)],
+        quick=[(section, True) for section in QUICK],
+        slow=[(section, True) for section in TRANSCRIPTS if section not in (*QUICK, *COSTLY)],
+        long=[
+            *((section, True) for section in COSTLY),
+            # One page also starts a fresh interpreter for each command, as a user's shell does.
+            *((section, False) for section in TRANSCRIPTS if section.startswith("README.md")),
+        ],
     ),
 )
-def test_every_transcript_is_true(name: str, warm: bool, tmp_path: Path) -> None:
-    files = files_of(TRANSCRIPTS[name])
+def test_every_transcript_is_true(section: str, warm: bool, tmp_path: Path) -> None:
+    files = files_of(ROOT / section.partition("#")[0])
     write_files(files, tmp_path)
     codes = []
-    for command, shown in (each for block in blocks("console", ALL[name]) for each in dialogues(block)):
+    for command, shown in dialogues("".join(TRANSCRIPTS[section])):
         if command == "echo $?":
             assert shown == [str(codes[-1])]
             continue
@@ -142,22 +146,11 @@ def test_what_is_typed_into_the_console_does_what_the_page_says(page: str) -> No
     assert {each.name: each.detail for each in result.checks if each.verdict != "pass"} == {}
 
 
-IN_SENTENCES = re.findall(r"`(playground run [^`]+)`", PAGES["README.md"])
-
-
-@pytest.mark.parametrize(
-    ("command", "code"),
-    cases(
-        slow=[(each, 0) for each in IN_SENTENCES if "--each-fault" not in each],
-        # The guide's cluster has a weakness.
-        long=[(each, 1) for each in IN_SENTENCES if "--each-fault" in each],
-    ),
-)
-def test_a_command_in_a_sentence_of_the_readme_works(command: str, code: int, tmp_path: Path) -> None:
-    [script] = [each for each in blocks("text", PAGES["docs/guide/what-if.md"]) if "replication.factor=2" in each]
-    write_files({"mine.chaos": script}, tmp_path)
-    ran = run(command.replace("PATH", __file__), tmp_path)
-    assert ran.returncode == code, ran.stdout + ran.stderr
+@pytest.mark.slow
+@pytest.mark.parametrize("command", re.findall(r"`(playground (?:run|list)[^`]*)`", PAGES["README.md"]))
+def test_a_command_in_a_sentence_of_the_readme_works(command: str, tmp_path: Path) -> None:
+    ran = run(command, tmp_path)
+    assert ran.returncode == 0, ran.stdout + ran.stderr
 
 
 def test_there_are_transcripts_for_the_commands_that_need_no_screen() -> None:
@@ -276,11 +269,20 @@ def test_a_row_names_every_rule_that_its_scenario_switches_off(
     assert {name for name in off if f"`{name}" not in row} == set()
 
 
+def chapters() -> dict[str, str]:
+    """The text about each system: its own page, or its section of the page that the smaller systems share."""
+    shared = sections(PAGES["docs/systems/other-systems.md"])
+    found = {}
+    for system in BUILT_IN:
+        texts = [text for heading, text in shared.items() if all(word in heading.lower() for word in system.split("_"))]
+        found[system] = texts[0] if texts else PAGES[f"docs/systems/{system}.md"]
+    return found
+
+
 def settings_named() -> list[tuple[str, str, str]]:
     """System, setting and value of each `setting = value` in the systems' chapters; the value is empty for a name."""
-    chapters = {Path(page).stem.replace("-", "_"): PAGES[page] for page in PAGES if page.startswith("docs/systems/")}
     found = re.compile(r"`(?:([a-z]\w*) = ([^`]+)|([a-z]+(?:_[a-z0-9]+)+))`")
-    return [(system, a or b, value) for system, text in chapters.items() for a, value, b in found.findall(text)]
+    return [(system, a or b, value) for system, text in chapters().items() for a, value, b in found.findall(text)]
 
 
 def test_every_setting_that_a_chapter_names_exists_and_takes_the_value() -> None:
@@ -295,9 +297,9 @@ def test_every_setting_that_a_chapter_names_exists_and_takes_the_value() -> None
 
 
 def test_every_scenario_that_a_chapter_names_is_shipped() -> None:
-    chapters = {page: text for page, text in PAGES.items() if page.startswith("docs/systems/")}
+    texts = {page: text for page, text in PAGES.items() if page.startswith("docs/systems/")}
     prefixes = {name.partition("-")[0] for name in built_in_scenarios()}
-    named = [(page, word) for page, text in chapters.items() for word in re.findall(r"`([a-z]+-[a-z0-9-]+)`", text)]
+    named = [(page, word) for page, text in texts.items() for word in re.findall(r"`([a-z]+-[a-z0-9-]+)`", text)]
     checks = re.findall(r"^\| `([\w-]+)` \|", PAGES["docs/reference/checks.md"], re.MULTILINE)
     shipped = [*built_in_scenarios(), *lessons(), *checks, *(each.replace("_", "-") for each in BUILT_IN)]
     assert [(page, word) for page, word in named if word.partition("-")[0] in prefixes and word not in shipped] == []
@@ -307,7 +309,7 @@ def test_every_scenario_that_a_chapter_names_is_shipped() -> None:
 
 
 def test_the_glossary_gives_the_terms_that_people_search_for() -> None:
-    others = re.findall(r"\| ([^|]+) \|$", PAGES["docs/glossary.md"], re.MULTILINE)
+    others = re.findall(r"\| ([^|]+) \|$", PAGES["docs/reference/glossary.md"], re.MULTILINE)
     assert {"nemesis (Jepsen)", "fault injection", "mutation testing"} <= {*", ".join(others).split(", ")}
 
 
@@ -325,8 +327,7 @@ def test_every_link_leads_to_a_file() -> None:
 def anchors(text: str) -> set[str]:
     """The anchors of a page's headings, as GitHub and MkDocs make them."""
     prose = re.sub(r"^(`{3,}).*?^\1$", "", text, flags=re.DOTALL | re.MULTILINE)
-    headings = re.findall(r"^#+ (.*)", prose, re.MULTILINE)
-    return {re.sub(r"[^\w -]", "", heading.lower()).replace(" ", "-") for heading in headings}
+    return {anchor_of(heading) for heading in re.findall(r"^#+ (.*)", prose, re.MULTILINE)}
 
 
 def test_every_link_to_a_section_leads_to_a_heading() -> None:
@@ -340,22 +341,21 @@ def test_every_link_to_a_section_leads_to_a_heading() -> None:
     assert [(page, target, anchor) for page, target, anchor in found if anchor not in headings[target]] == []
 
 
-def test_the_first_page_lists_the_sections_and_pages_of_the_navigation() -> None:
+@pytest.mark.parametrize(("page", "heading"), [("README.md", "The manual"), ("docs/index.md", "Find your page")])
+def test_a_table_of_contents_has_the_pages_of_the_navigation(page: str, heading: str) -> None:
     navigation = (ROOT / "mkdocs.yml").read_text(encoding="utf-8").partition("\nnav:\n")[2]
-    sections = re.findall(r"^  - (.+):\n((?: {6}- .+\n)+)", navigation, re.MULTILINE)
-    wanted = [(section, re.findall(r"\S+\.md", pages)) for section, pages in sections]
-    table = re.findall(r"^\| (.+) \| (\[.+) \|$", PAGES["docs/index.md"].partition("## All pages")[2], re.MULTILINE)
-    assert [(section, re.findall(r"\]\((.+?)\)", pages)) for section, pages in table] == wanted
-    listed = ["README.md", "docs/index.md", *(f"docs/{page}" for _, pages in wanted for page in pages)]
-    assert sorted(listed) == sorted(PAGES)
+    wanted = re.findall(r"^ {6}- (\S+\.md)$", navigation, re.MULTILINE)
+    table = sections(PAGES[page])[heading].partition("\n|")[2].partition("\n\n")[0]
+    assert re.findall(r"\]\((?:docs/)?(.+?)\)", table) == wanted
+    assert sorted(["README.md", "docs/index.md", *(f"docs/{page}" for page in wanted)]) == sorted(PAGES)
 
 
 def test_every_file_that_is_named_exists() -> None:
     paths = re.compile(r"`((?:algorithms|nodes|playground|tests|tui|docs)/[\w/.-]+)`")
-    sources = [target for target in links("CONTRIBUTING.md") if target.endswith(".py")]
+    sources = paths.findall(sections(PAGES["docs/contributing/recipes.md"])["Recipes in docstrings"])
     recipes = {source: ast.get_docstring(ast.parse((ROOT / source).read_bytes())) or "" for source in sources}
     named = [(page, path) for page, text in (ALL | recipes).items() for path in paths.findall(text)]
-    assert ("docs/design/architecture.md", "nodes/faults.py") in named
+    assert ("docs/contributing/architecture.md", "nodes/faults.py") in named
     assert ("playground/systems/__init__.py", "algorithms/embedding.py") in named
     assert [(page, path) for page, path in named if "NAME" not in path and not (ROOT / path).exists()] == []
 
@@ -382,13 +382,6 @@ def test_every_member_of_a_class_that_is_named_exists() -> None:
     assert [each for each in missing if each[0] != "World" or each[1] not in of_a_world] == []
 
 
-def test_the_readme_leads_to_every_page() -> None:
-    reached = ["README.md"]
-    for page in reached:
-        reached += dict.fromkeys(each for each in links(page) if each in PAGES and each not in reached)
-    assert sorted(reached) == sorted(PAGES)
-
-
 def test_the_two_commands_are_the_first_that_one_sees() -> None:
     first = blocks("sh", PAGES["README.md"])[0]
     assert "make play" in first
@@ -401,17 +394,7 @@ def test_a_page_is_named_by_words_of_its_title() -> None:
     assert sorted(misnamed) == ["README", "index"]
 
 
-def redirects() -> dict[str, str]:
-    """The site's former pages, each with the page that it leads to."""
-    return dict(re.findall(r"^ +(\S+\.md): (\S+\.md)$", (ROOT / "mkdocs.yml").read_text("utf-8"), re.MULTILINE))
-
-
-def test_no_redirect_replaces_a_page() -> None:
-    # MkDocs writes the redirect over the page, and does not warn.
-    assert [page for page in redirects() if f"docs/{page}" in PAGES] == []
-
-
-def test_every_redirect_leads_to_a_page() -> None:
-    moved = redirects()
-    assert moved
-    assert [page for page in moved.values() if f"docs/{page}" not in PAGES] == []
+@pytest.mark.parametrize("page", [page for page in PAGES if Path(page).stem not in ("README", "glossary")])
+def test_a_page_starts_with_an_example_that_runs(page: str) -> None:
+    introduction, first_section, *_ = *sections(PAGES[page]).values(), ""
+    assert any(blocks(kind, introduction + first_section) for kind in ("console", "steps"))
