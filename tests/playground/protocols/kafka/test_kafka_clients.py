@@ -26,7 +26,7 @@ from playground.cluster.session import Session
 from playground.serve.background import Served, serving
 from playground.systems.broker import lookup
 
-GUIDE = (Path(__file__).parents[4] / "docs/guide/real-clients.md").read_text(encoding="utf-8")
+GUIDE = (Path(__file__).parents[4] / "docs/guide/your-own-code.md").read_text(encoding="utf-8")
 PROGRAMS = Path(__file__).parents[3] / "helpers/broker"
 QUIX_PYTHON = os.environ.get("QUIX_PYTHON", sys.executable)
 """Quix Streams pins confluent-kafka, so it may live in an environment of its own."""
