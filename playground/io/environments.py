@@ -30,7 +30,6 @@ HARMLESS_OPTIONS = re.compile(r"-[uBq]+|--(frozen|locked|no-sync|offline|quiet|a
 """The options of Python and of `uv run` that change nothing here."""
 BORROWED = "PLAYGROUND_LIBRARIES"
 """The folders that are in use. In the environment they reach workers."""
-OLDEST = [3, 11]
 QUESTION = "import json, site, sys; print(json.dumps([sys.version_info[:2], site.getsitepackages()]))"
 
 
@@ -179,7 +178,7 @@ def _mismatch(environment: Environment) -> str:
     python = environment.python
     theirs, ours = ("{}.{}".format(*version) for version in (environment.version, sys.version_info))
     fact = f"Python {theirs} ({python}), but the playground runs on Python {ours}"
-    if environment.version < OLDEST:
+    if environment.version < [*sys.version_info[:2]]:  # The playground may not install there.
         create = as_command((sys.executable, "-m", "venv", "test-venv"))
         return f"{fact}; install your libraries into a newer environment, and activate it. To create one: {create}"
     install = ("uv", "pip", "install", "--python", python) if shutil.which("uv") else (python, "-m", "pip", "install")

@@ -80,6 +80,15 @@ def test_another_version_of_python_matters_only_to_code_that_needs_its_libraries
         use_environment(script)
 
 
+def test_nobody_is_told_to_install_the_playground_for_an_older_python(monkeypatch):
+    older = make_venv(".venv")._replace(version=[3, sys.version_info.minor - 1])
+    monkeypatch.setattr(environments, "_asked", lambda python: older)
+    (script := Path("main.py")).write_text("import only_in_the_project")
+    with pytest.raises(BadInput, match="-m venv") as raised:
+        use_environment(script)
+    assert "pip install" not in str(raised.value)
+
+
 @pytest.mark.slow
 @pytest.mark.parametrize("is_ours_active", [False, True])
 @pytest.mark.parametrize("source", ["x = = 1", "from typing import of_the_future"])
