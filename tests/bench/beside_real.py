@@ -17,7 +17,7 @@ Run alone: python tests/bench/beside_real.py
 from __future__ import annotations
 
 import argparse
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from fnmatch import fnmatch
 from pathlib import Path
 from typing import Any
@@ -26,7 +26,7 @@ from figures import Figure
 from real_systems import prediction, store, tables
 from real_systems.accuracy import accuracy
 from real_systems.cluster import Stuck
-from real_systems.comparison import SEEDS, pairs_of
+from real_systems.comparison import SEEDS, Pair, pairs_of
 from real_systems.drawing import draw
 from real_systems.experiment import FOLDER, Experiment, experiments_in, read_experiment
 from real_systems.measuring import SYSTEMS, Places, enter_namespace, measure, start_time_of
@@ -38,6 +38,8 @@ BUILD = TREE / "build" / "real"
 BLIND = FOLDER.with_name("blind")
 USUAL_SYSTEMS = ("etcd", "kafka", "cassandra")
 """Those of the draw in `BLIND`. ZooKeeper has a draw of its own."""
+PUBLISHED_DRAWS = (BLIND, BLIND.with_name("blind_zookeeper"))
+"""The manual's main table of accuracy covers these draws together."""
 MANUAL = TREE / "docs" / "reference" / "compared.md"
 END = "<!-- end of what it writes -->"
 
@@ -86,12 +88,10 @@ def compare(experiments: list[Experiment], measured: dict[str, Any], chosen: arg
     pairs = [pair for each in done for pair in pairs_of(each, values[each.name], measured[each.name]["figures"])]
     rows = tables.all_values(pairs) if chosen.values else tables.medians(pairs)
     score = accuracy(done, pairs) if chosen.draw else tables.score(pairs)
-    summary = [*score, *failures(values), *gaps(experiments, measured), ""]
-    print("\n".join([*summary, *rows]))
+    remarks = [*failures(values), *gaps(experiments, measured), ""]
+    print("\n".join([*score, *remarks, *rows]))
     if chosen.write:
-        differing = {pair.experiment for pair in pairs if not pair.agrees}
-        published = tables.medians([pair for pair in pairs if pair.experiment in differing])
-        write_block(chosen.draw, "\n".join([*summary, *published]))
+        publish(chosen.draw, done, pairs, remarks)
     if done[0].file.parent != FOLDER:
         return True
     surprises = sum(pair.is_surprise for pair in pairs)
@@ -113,10 +113,35 @@ def gaps(experiments: list[Experiment], measured: dict[str, Any]) -> Iterator[st
             yield f"`{experiment.name}` has no real values."
 
 
-def write_block(drawn: Path | None, text: str) -> None:
-    """Put the text into the manual's place for this draw, or for the chosen experiments."""
-    flags = f"--draw {drawn.name} --write" if drawn else "--write"
-    begin = f"<!-- written by tests/bench/beside_real.py {flags} -->"
+def overall_accuracy() -> Iterator[str]:
+    """Format the accuracy of the stored predictions of all published draws as one table."""
+    experiments: list[Experiment] = []
+    pairs: list[Pair] = []
+    for folder in PUBLISHED_DRAWS:
+        predicted = prediction.read(folder)
+        measured = store.read(folder / store.MEASURED.name)
+        for each in experiments_in(folder):
+            experiments.append(each)
+            pairs += pairs_of(each, predicted[each.name], measured[each.name]["figures"])
+    return accuracy(experiments, pairs)
+
+
+def publish(drawn: Path | None, experiments: list[Experiment], pairs: list[Pair], remarks: list[str]) -> None:
+    """Write the results of a draw, or of the chosen experiments, into the manual."""
+    differing = {pair.experiment for pair in pairs if not pair.agrees}
+    rows = tables.medians([pair for pair in pairs if pair.experiment in differing])
+    if drawn:
+        write_block(f"--draw {drawn.name} --write", [*accuracy(experiments, pairs), *remarks, *rows])
+        write_block("--draw --write, from all draws", overall_accuracy())
+    else:
+        # The simulator was built with these results at hand, so they get no table of accuracy.
+        write_block("--write", [*tables.totals(pairs), *remarks, *rows])
+
+
+def write_block(label: str, lines: Iterable[str]) -> None:
+    """Replace the block of the manual that has this label."""
+    text = "\n".join(lines)
+    begin = f"<!-- written by tests/bench/beside_real.py {label} -->"
     before, _, rest = MANUAL.read_text(encoding="utf-8").partition(begin)
     if END not in rest:
         raise SystemExit(f"{MANUAL.name} needs the lines {begin} and {END}.")
