@@ -26,7 +26,8 @@ from playground.teaching.lessons.web import web_page
 from tui.control.refusals import starts_programs
 
 LANGUAGES = (ENGLISH, "zh")
-LIST = "<!-- lessons -->"
+LIST = re.compile(r"<!-- generated: lessons -->.*?<!-- end -->", re.DOTALL)
+"""The plain list of lessons in guide/lessons.md. The site replaces it with links to the lessons' pages."""
 PLAY = "<!-- play -->"
 NOT_LINKED = ("retries", "repair")
 """Lessons with the name of a setting or a command, which is what the pages mean by it."""
@@ -54,7 +55,7 @@ def on_files(files: Files, config: MkDocsConfig) -> None:
                 (f"{say(phrase)} {each.title}", f"../{course.language_of(each.name)}/{each.name}.html")
                 for phrase, each in offers_after(course, cover.name)
             ]
-            links = [(say("web-course"), "../../course.html"), *onward]
+            links = [(say("web-course"), "../../guide/lessons.html#the-course"), *onward]
             page = web_page(course.load(cover.name), links, _live_address("../../", lesson=cover.name, lang=language))
             files.append(File.generated(config, _location(cover, language), content=page))
 
@@ -103,8 +104,9 @@ def on_page_content(html: str, page: Page, config: MkDocsConfig, **_: object) ->
 
 
 def _entry(cover: Cover, language: str) -> str:
-    live = _live("live", lesson=cover.name, lang=language)
-    return f"- [{cover.title}]({_location(cover, language)}) ({live}): {cover.about}"
+    """Format a lesson's list item, with links that are relative to the directory guide/."""
+    live = _live("live", "../", lesson=cover.name, lang=language)
+    return f"- [{cover.title}](../{_location(cover, language)}) ({live}): {cover.about}"
 
 
 def _list() -> str:
@@ -116,12 +118,11 @@ def _list() -> str:
         for heading, lessons in SECTIONS.items():
             if entries := [_entry(covers[name], language) for name in lessons if name in covers]:
                 parts[say(heading)] = [f"{notice}\n", *entries] if notice else entries
-    return "\n\n".join("\n".join((f"## {part}\n", *lines)) for part, lines in parts.items())
+    return "\n\n".join("\n".join((f"### {part}\n", *lines)) for part, lines in parts.items())
 
 
 def on_page_markdown(markdown: str, **_: object) -> str:
     """GitHub wants each `|` in a table's code escaped; MkDocs does not, and would show the backslash."""
     markdown = markdown.replace(PLAY, f"**{_live('Open the playground in your browser')}**, with nothing to install.")
-    if LIST in markdown:
-        markdown = markdown.replace(LIST, _list())
+    markdown = LIST.sub(lambda _: _list(), markdown)
     return re.sub(r"`[^`\n]+`", lambda code: code[0].replace(r"\|", "|"), markdown)

@@ -32,6 +32,7 @@ from playground.checks import GUARANTEE, INVARIANTS
 from playground.cli.handlers.docs import clusters
 from playground.cli.handlers.docs.api import describe_exports
 from playground.cli.handlers.docs.command_line import command_line
+from playground.cli.handlers.docs.lessons import course_tables
 from playground.cli.handlers.docs.limits import limits
 from playground.config import PRODUCTION, parts_of
 from playground.io import COUNT, TIME, BadInput, Ranges, nearest, range_of, say, write_duration
@@ -134,7 +135,7 @@ def _questions_table() -> str:
     metric_question_names = BY_QUESTION.keys()
     metrics = _format_names(question.form for question in QUESTIONS if question.name in metric_question_names)
     others = forms_table("function", (question for question in QUESTIONS if question.name not in metric_question_names))
-    return f"These functions give the [metrics](figures.md) of the run so far: {metrics}.\n\n{others}"
+    return f"These functions give the [metrics](metrics.md) of the run so far: {metrics}.\n\n{others}"
 
 
 def reserved_words() -> str:
@@ -372,6 +373,7 @@ TABLES: Mapping[str, Callable[[], str]] = {
     "settings": settings,
     "clusters": named_clusters,
     "terms": terms,
+    "lessons": lambda: course_tables(table),
     "checks": checks,
     "kinds of faults": fault_kinds,
     "profiles": _profiles_table,
