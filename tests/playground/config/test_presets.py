@@ -14,7 +14,7 @@ from playground.scripts.files.compared_designs import designs_of, read_alternati
 from playground.scripts.files.scenario import read_file
 from playground.scripts.files.what_if import edited
 
-MANUAL = Path(__file__).parents[3] / "docs" / "reference" / "clusters.md"
+MANUAL = Path(__file__).parents[3] / "docs" / "reference" / "settings.md"
 DASHBOARD = named_cluster("dashboard", "test")
 
 

@@ -20,7 +20,7 @@ from playground.scripts.conditions.evaluation import explain, look_up
 from playground.scripts.conditions.history_questions import ANSWERS
 from playground.typed_clients.figures_in_seconds import in_seconds
 
-REFERENCE = Path(__file__).parents[3] / "docs" / "reference" / "figures.md"
+REFERENCE = Path(__file__).parents[3] / "docs" / "reference" / "metrics.md"
 ASKED = [figure for figure in DECLARED if figure.question]
 OF_A_SERVICE = [figure for figure in ASKED if figure.question.least == 0]
 """Those whose question needs no argument but the service."""
