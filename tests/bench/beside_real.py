@@ -91,7 +91,7 @@ def compare(experiments: list[Experiment], measured: dict[str, Any], chosen: arg
     remarks = [*failures(values), *gaps(experiments, measured), ""]
     print("\n".join([*score, *remarks, *rows]))
     if chosen.write:
-        publish(chosen.draw, done, pairs, remarks)
+        publish(chosen.draw, pairs, remarks)
     if done[0].file.parent != FOLDER:
         return True
     surprises = sum(pair.is_surprise for pair in pairs)
@@ -126,16 +126,12 @@ def overall_accuracy() -> Iterator[str]:
     return accuracy(experiments, pairs)
 
 
-def publish(drawn: Path | None, experiments: list[Experiment], pairs: list[Pair], remarks: list[str]) -> None:
+def publish(drawn: Path | None, pairs: list[Pair], remarks: list[str]) -> None:
     """Write the results of a draw, or of the chosen experiments, into the manual."""
     differing = {pair.experiment for pair in pairs if not pair.agrees}
     rows = tables.medians([pair for pair in pairs if pair.experiment in differing])
-    if drawn:
-        write_block(f"--draw {drawn.name} --write", [*accuracy(experiments, pairs), *remarks, *rows])
-        write_block("--draw --write, from all draws", overall_accuracy())
-    else:
-        # The simulator was built with these results at hand, so they get no table of accuracy.
-        write_block("--write", [*tables.totals(pairs), *remarks, *rows])
+    write_block(f"--draw {drawn.name} --write" if drawn else "--write", [*tables.totals(pairs), *remarks, *rows])
+    write_block("--draw --write, from all draws", overall_accuracy())
 
 
 def write_block(label: str, lines: Iterable[str]) -> None:

@@ -9,7 +9,7 @@ from helpers.tiers import cases
 
 sys.path.append(str(Path(__file__).parent))  # The benchmarks are scripts, which find `real_systems` beside them.
 
-from beside_real import BLIND, MANUAL
+from beside_real import BLIND, MANUAL, PUBLISHED_DRAWS, overall_accuracy
 from real_systems import figures, measuring, network, prediction, running, store
 from real_systems.accuracy import accuracy, interval
 from real_systems.cluster import Stuck
@@ -24,6 +24,7 @@ from real_systems.zookeeper import ZooKeeper, sessions_expired
 from algorithms.broker.commands import Polled
 from algorithms.machine import Answer
 from algorithms.units import SECOND
+from playground.config import parts_of
 from playground.runner.run import Run
 from playground.systems.broker.lookup import leading_replica, newest_image
 
@@ -107,15 +108,17 @@ def test_the_interval_is_that_of_as_many_coins_as_there_are_scripts():
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("folder", [BLIND, BLIND.with_name("blind_zookeeper")], ids=lambda folder: folder.name)
-def test_the_manual_has_the_accuracy_of_the_stored_predictions(folder):
-    experiments = experiments_in(folder)
-    predicted = prediction.read(folder)
-    measured = store.read(folder / store.MEASURED.name)
-    pairs = [
-        one for each in experiments for one in pairs_of(each, predicted[each.name], measured[each.name]["figures"])
-    ]
-    assert "\n".join(accuracy(experiments, pairs)) in MANUAL.read_text(encoding="utf-8")
+def test_the_manual_has_the_accuracy_of_the_stored_predictions():
+    assert "\n".join(overall_accuracy()) in MANUAL.read_text(encoding="utf-8")
+
+
+@pytest.mark.slow
+def test_a_report_suggests_the_start_time_that_was_measured():
+    specs = [experiment.scenario().spec for folder in PUBLISHED_DRAWS for experiment in experiments_in(folder)]
+    restarting = [(spec, part) for spec in specs if spec.start_time for _, part in parts_of(spec)]
+    measured = {part.product: spec.start_time for spec, part in restarting}
+    assert len(measured) == len(SYSTEM_OF)
+    assert {part.product: part.measured_start for _, part in restarting} == pytest.approx(measured, rel=0.01)
 
 
 MEMBERS = BLIND.with_name("blind_members")

@@ -85,7 +85,7 @@ PRODUCTION = Production(
     channel_of=channel_of,
     spelling=SPELLING,
     assumptions=ASSUMPTIONS,
-    measured_start=1_700 * MS,
+    measured_start=2430 * MS,
     time_to_expire=time_to_expire,
     derived=implied_bounds,
 )
