@@ -1,4 +1,4 @@
-"""Everything that a plug-in needs from `playground`. docs/guide/system-as-a-plug-in.md explains how the parts fit.
+"""Everything that a plug-in needs from `playground`. docs/guide/plug-ins.md explains how the parts fit.
 
 Import these names from here, because the modules that define them are internal and can move.
 """

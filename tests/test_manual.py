@@ -273,7 +273,7 @@ def chapters() -> dict[str, str]:
     """The text about each system: its own page, or its section of the page that the smaller systems share."""
     shared = sections(PAGES["docs/systems/other-systems.md"])
     found = {}
-    for system in BUILT_IN:
+    for system in sorted({*BUILT_IN} - {"maelstrom"}):  # That system only runs users' nodes.
         texts = [text for heading, text in shared.items() if all(word in heading.lower() for word in system.split("_"))]
         found[system] = texts[0] if texts else PAGES[f"docs/systems/{system}.md"]
     return found

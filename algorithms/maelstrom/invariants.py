@@ -5,7 +5,7 @@
         return sum(server.balance for server in servers) <= 300
 
 A rule names what it needs by its parameters: `servers`, `self`, `members`, `requests` and `memory`. It gets copies, so
-it cannot change the run. docs/guide/your-own-rules.md has the details.
+it cannot change the run. docs/guide/your-own-code.md has the details.
 """
 
 from __future__ import annotations

@@ -5,7 +5,7 @@ wording. Start with `system.py` of `primary_backup`, the smallest. Systems do no
 is in `replicated` (logs), `store` (keys and values) and `servers` (shutting down). The hosts of users' code and the
 wire protocols are in `playground.usercode` and `playground.protocols`. Nothing here knows the screen.
 
-A new built-in system has the parts of a plug-in (`docs/guide/system-as-a-plug-in.md`). To add one:
+A new built-in system has the parts of a plug-in (`docs/guide/plug-ins.md`). To add one:
 
 1. Write a package under `algorithms`; `algorithms/primary_backup` is the smallest. For a replicated log, extend
    `Server` and `LogMachine` of `algorithms/replicated/server.py`. A machine can contain another
@@ -22,16 +22,17 @@ A new built-in system has the parts of a plug-in (`docs/guide/system-as-a-plug-i
 5. Add a row to `HEADINGS` in `tui/systems/registry.py`. For a picture of its own, create `tui/systems/NAME`, whose
    `display.py` exports `DISPLAY`.
 6. Add the new packages to the import contracts in `.importlinter`, and to the first table of
-   `docs/design/architecture.md`. Tests name any that are missing.
-7. Write `docs/systems/NAME.md`: what is implemented, what is left out, and each setting that turns a rule off, with the
-   scenario that then fails. Differences from a real product go into `docs/reference/compared.md`. Run `make tables`.
+   `docs/contributing/architecture.md`. Tests name any that are missing.
+7. Add a section to `docs/systems/other-systems.md`: what is implemented, what is left out, and each setting that turns
+   a rule off, with the scenario that then fails. Differences from a real product go into `docs/reference/compared.md`.
+   Run `make tables`.
 
 | entry | holds |
 | --- | --- |
 | `system.py` | its parts; `settings.py`, `limits.py` and `workload.py` beside it if they are long |
 | `production.py`, `real_setting_names.py` | the defaults and setting names of the real system, if it imitates one |
 | `state.py` | what a service looks like now, and when it counts as settled |
-| `narration/` | its wording; `docs/design/architecture.md` says which file feeds which part of the screen |
+| `narration/` | its wording; `docs/contributing/architecture.md` says which file feeds which part of the screen |
 | `story.py`, `speech.py`, `following.py`, `report.py` | the wording of a small system, which has no such folder |
 | `dashboard_defaults.py` | its settings and workload in the cluster that the dashboard opens |
 | `safer_settings.py` | the smallest change with which it survives each single fault, which reports advise |

@@ -1,6 +1,6 @@
 """The solutions of the labs as a folder for `playground grade LAB FOLDER --check`.
 
-A new lab is a folder in `playground/labs`, as `docs/teaching.md` describes, with a solution in
+A new lab is a folder in `playground/labs`, as `docs/guide/teaching.md` describes, with a solution in
 `tests/helpers/solutions`. Give each mistake that a handout or hint names a wrong solution in two styles, as a few
 replaced words in a table like `tests/helpers/wrong_paxos.py`.
 

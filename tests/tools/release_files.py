@@ -1,7 +1,7 @@
 """Writes the generated part of a release's folder: `python -P tests/tools/release_files.py tests/released/COMMIT`.
 
 Run it with the release's own code. It also adds the release's lessons to the archive under which records are graded.
-`CONTRIBUTING.md` has the other steps of a release.
+`docs/contributing/recipes.md` has the other steps of a release.
 """
 
 import io

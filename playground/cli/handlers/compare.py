@@ -298,9 +298,9 @@ def _passing(table: ComparisonTable, has_goal: bool) -> str:
     passing = table.outcomes.count("pass")
     if passing < count:
         return f"{passing} of {count} configurations {'passes' if passing == 1 else 'pass'}"
-    return (
-        f"all {count} configurations pass" if has_goal else f"{counted(count, 'configuration')} under the same faults"
-    )
+    if not has_goal:
+        return f"{counted(count, 'configuration')} under the same faults"
+    return "both configurations pass" if count == 2 else f"all {count} configurations pass"
 
 
 def _suite(scenario: Scenario, runs: Sequence[SeedResult]) -> Suite:

@@ -1,4 +1,4 @@
-"""The terms that a reader of a lesson can look up. docs/glossary.md is generated from the same sources."""
+"""The terms that a reader of a lesson can look up. docs/reference/glossary.md is generated from the same sources."""
 
 import re
 from functools import cache

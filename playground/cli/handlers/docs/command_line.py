@@ -16,7 +16,7 @@ Row = tuple[str, str]
 
 SHARED_BY = 2
 """An option that means the same in this many commands is explained only once."""
-PROFILE = ("`--profile NAME`", "Inject random faults from this [profile](../guide/random-faults.md).")
+PROFILE = ("`--profile NAME`", "Inject random faults from this [profile](../guide/rare-failures.md#profiles).")
 """The row for `--profile`, which links to the table of profiles in the guide."""
 
 

@@ -64,7 +64,7 @@ DIFFERENCES = (
     ),
     Difference(
         "The backlog of `listen` is never full.",
-        "Programs have no [capacity](../guide/load.md#limits).",
+        "Programs have no [capacity](../guide/what-if.md#limits-of-the-capacity-model).",
         ("backlog_fills",),
     ),
     Difference("A datagram to a closed port causes no error.", "There is no ICMP.", ("udp_refused",)),
