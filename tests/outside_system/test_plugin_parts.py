@@ -188,7 +188,9 @@ def test_it_has_a_picture_at_any_size(size):
 
 
 def test_the_guide_shows_this_code():
-    page = (PACKAGE.parents[2] / "docs" / "guide" / "system-as-a-plug-in.md").read_text(encoding="utf-8")
+    """The guide's introduction has a smaller plug-in, which its transcript runs."""
+    guide = (PACKAGE.parents[2] / "docs" / "guide" / "plug-ins.md").read_text(encoding="utf-8")
+    page = guide.partition("\n## ")[2]
     paths = (*PACKAGE.glob("*.py"), *PACKAGE.glob("*/*.txt"), STORY)
     files = "".join(path.read_text(encoding="utf-8") for path in paths)
     shown = re.findall(r"^```(?:python|toml|ini)\n(.*?)^```$", page, re.DOTALL | re.MULTILINE)
