@@ -101,9 +101,17 @@ TRANSCRIPTS = {
     if (transcripts := blocks("console", text))
 }
 """The transcripts of each section, by the section's address."""
-COSTLY = ()
-"""The commands of these sections run many seeds."""
-QUICK = ()
+COSTLY = (
+    "docs/guide/what-if.md#find-single-points-of-failure",
+    "docs/guide/what-if.md#load-and-capacity",
+    "docs/guide/what-if.md#throttle-a-rebalance",
+    "docs/guide/what-if.md#retries-and-load-shedding",
+    "docs/guide/your-own-code.md#a-python-client-of-kafka-zookeeper-or-redis",
+    "docs/guide/your-own-code.md#a-cluster-of-python-servers",
+    *(section for section in TRANSCRIPTS if section.startswith("examples/")),
+)
+"""The commands of these sections make many runs."""
+QUICK = ("docs/guide/rare-failures.md#inject-random-faults",)
 
 
 @pytest.mark.parametrize(
