@@ -31,7 +31,7 @@ class Get(Record, frozen=True):
 
 @final
 class CompareAndSet(Record, frozen=True):
-    """Set `key` to `new` if its value is `old`. The result is whether it was."""
+    """Set `key` to `new` if its value is `old`. The result is whether the comparison succeeded."""
 
     key: str
     old: Value

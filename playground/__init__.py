@@ -254,7 +254,7 @@ if TYPE_CHECKING:  # Editors and type checkers cannot follow the tables.
         measure: bool = True,
         **settings: object,
     ) -> AbstractAsyncContextManager[Cluster]:
-        """Start a cluster that uses Trio's time until the end of the block."""
+        """Run a cluster on Trio's clock until the end of the block."""
         ...
 
 else:

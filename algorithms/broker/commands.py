@@ -27,8 +27,9 @@ class ProduceRecord(Record, frozen=True):
 
 
 class Produced(Record, frozen=True):
-    """The record's partition and offset (-1 with acks=0, which gets no response). `topic_id` is that of the topic
-    written to."""
+    """The result of producing a record: its partition, its offset (-1 with acks=0, which gets no response), and the ID
+    of the topic that it was written to.
+    """
 
     partition: TopicPartition
     offset: int
@@ -36,7 +37,7 @@ class Produced(Record, frozen=True):
 
     @property
     def is_unconfirmed(self) -> bool:
-        """Whether the producer has heard from no broker, as with acks=0."""
+        """Whether no broker has acknowledged the record, as with acks=0."""
         return self.offset < 0
 
 

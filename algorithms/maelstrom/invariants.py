@@ -20,17 +20,19 @@ MARK = "holds_when"
 
 
 def always[Function: Callable[..., object]](rule: Function) -> Function:
-    """The rule must hold after every step."""
+    """Mark a function as an invariant, which must hold after every step."""
     return _marked(rule, "always")
 
 
 def in_the_end[Function: Callable[..., object]](rule: Function) -> Function:
-    """The rule must come to hold once the faults and the requests have ended."""
+    """Mark a function as a liveness rule, which must eventually hold once the faults and the requests have ended."""
     return _marked(rule, "in_the_end")
 
 
 def sometimes[Function: Callable[..., object]](rule: Function) -> Function:
-    """The rule must hold after some step of some run. Otherwise there is no pass."""
+    """Mark a function as a rule that must hold after at least one step of at least one run. Otherwise the test does not
+    pass.
+    """
     return _marked(rule, "sometimes")
 
 

@@ -13,7 +13,8 @@ _ENCODE = msgspec.json.Encoder().encode
 
 
 class Node:
-    """A server, from its start until it stops. Write `on_message`, and `on_start` and `on_timer` if you need them.
+    """The base class for your own server. An instance lives from one start of the server until it stops. Implement
+    `on_message`, and `on_start` and `on_timer` if you need them.
 
     A message is a dict: the fields of its body, such as `"type"`, and its sender under `"src"`. Whatever you send or
     save is copied as JSON, so tuples and sets come back as lists, and the keys of a dict as strings.
@@ -44,10 +45,10 @@ class Node:
     """The node's monotonic clock, seconds."""
 
     def on_start(self) -> None:
-        """The node has booted. Only what `load` returns survives a restart."""
+        """Called each time the node starts. Only values stored with `save` survive a restart; read them with `load`."""
 
     def on_message(self, message: Body) -> None:
-        """A message has arrived. By default one of type `echo` goes to the method `on_echo`, and so on."""
+        """Handle an incoming message. By default, a message of type `echo` is dispatched to `on_echo`, and so on."""
         handler = getattr(self, f"on_{message['type']}", None)
         if handler is not None and getattr(handler, "__func__", None) is not Node.on_members_changed:
             handler(message)
@@ -57,12 +58,13 @@ class Node:
                 self.fail(message, ErrorCode.NOT_SUPPORTED, f"there is no method {self.__missing}")
 
     def on_timer(self, name: str) -> None:
-        """A timer has run out. It is no longer set."""
+        """Called when the timer `name` expires. A timer fires only once, unless you set it again."""
         if type(self).on_timer is Node.on_timer:
             self.__missing = "on_timer"
 
     def on_members_changed(self, members: list[str], epoch: int) -> None:
-        """Write this method if servers may join and leave. `nodes` and `peers` have just been changed to match.
+        """Called after `nodes` and `peers` have been updated for a membership change. Implement it if servers may join
+        and leave.
 
         After every `on_start` it is called for each epoch so far, in order, from epoch 0 with the first members. Of
         later changes, each server hears at its own time. A server that has left keeps running.
@@ -77,13 +79,13 @@ class Node:
         self.__emit(target, {"type": type, **fields})
 
     def call(self, target: str, type: str, then: Callable[[Body], object], /, **fields: Any) -> None:
-        """Send a request, and call `then` with its reply or error, once at most."""
+        """Send a request, and call `then` with its reply or error, at most once."""
         self.__last_id += 1
         self.__calls[self.__last_id] = then
         self.send(target, type, **fields, msg_id=self.__last_id)
 
     def reply(self, request: Body, /, **fields: Any) -> None:
-        """Respond to a message. Unless `fields` has a `type`, that of the request gets the suffix `_ok`."""
+        """Respond to a message. Unless `fields` has a `type`, the reply's type is the request's type plus `_ok`."""
         link = {"in_reply_to": request["msg_id"]} if "msg_id" in request else {}
         self.send(request["src"], f"{request['type']}_ok", **fields | link)
 
@@ -92,11 +94,11 @@ class Node:
         self.reply(request, **error(code, text))
 
     def forward(self, request: Body, target: str) -> None:
-        """Pass a request on in its sender's name, so that the target's reply goes straight back."""
+        """Forward a request on behalf of its sender, so that `target` replies directly to that sender."""
         self.__emit(target, {name: value for name, value in request.items() if name != "src"}, request["src"])
 
     def set_timer(self, name: str, seconds: float, longest: float | None = None) -> None:
-        """Set or reset a timer. With `longest`, it runs out after a random time between the two."""
+        """Set or reset a timer. With `longest`, it expires after a random time between `seconds` and `longest`."""
         self.send(TIMER, "set", name=name, ms=seconds * 1_000, max_ms=(longest or seconds) * 1_000)
 
     def cancel_timer(self, name: str) -> None:
@@ -104,12 +106,14 @@ class Node:
         self.send(TIMER, "cancel", name=name)
 
     def save(self, name: str, value: Any) -> None:
-        """Write a value to disk, all or nothing. What you send afterwards waits until it is durable."""
+        """Write a value to disk atomically. Messages that you send afterwards are delayed until it is durable."""
         self.__saved[name] = msgspec.json.encode(value)
         self.send(DISK, "save", name=name, value=msgspec.Raw(self.__saved[name]))
 
     def load(self, name: str, default: Any = None) -> Any:
-        """The value that was saved last under this name, even before a restart."""
+        """Return the value that was last saved under this name, even before a restart, or `default` if there
+        is none.
+        """
         return msgspec.json.decode(self.__saved[name]) if name in self.__saved else default
 
     # ------------------------------------------------------------ for the playground

@@ -75,7 +75,7 @@ class Numbered(Message, frozen=True):
 
 
 class ErrorCode(IntEnum):
-    """The `code` of a body of type `error`. Codes from 1000 on are a node's own."""
+    """The `code` of an `error` message. Codes from 1000 up are available for your own errors."""
 
     TIMEOUT = 0
     NODE_NOT_FOUND = 1

@@ -21,7 +21,9 @@ class Excuse(NamedTuple):
 
 
 class Findings:
-    """The findings by check. With a `world`, a finding without a time of its own gets the current simulated time."""
+    """A collection of violations (findings), grouped by check. If it has a `world`, a finding without a timestamp gets
+    the current simulated time.
+    """
 
     def __init__(self, world: World | None = None) -> None:
         self._world = world

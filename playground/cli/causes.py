@@ -107,7 +107,7 @@ BLAME_SECTIONS = {
     "--futures",
     type=click.IntRange(96, 100_000),
     default=400,
-    help="Maximum number of alternative runs used to analyze a failed check.",
+    help="Maximum number of alternative runs used to analyze a failed check, from 96 to 100000.",
 )
 @click.option("--jobs", type=click.IntRange(1, MOST_JOBS), default=2, help="Number of worker processes.")
 @run_options

@@ -84,7 +84,7 @@ JOB_STRIDE = 10_000
 
 
 class Session:
-    """A cluster and the commands executed on it. Observers receive every observation.
+    """A running cluster and the commands executed on it. Its observers receive every `Observation` of the run.
 
     `given` is the path of the file that commands refer to as `input`. If it is empty, the file is generated from the
     seed. If `drawn` is a list, the world appends its named random choices to it.

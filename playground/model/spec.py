@@ -172,7 +172,8 @@ class PresetSpec(Record, frozen=True):
 
 
 class Spec(Record, frozen=True):
-    """The specification of a cluster. `service_time` is the CPU time of one turn of a state machine, in microseconds.
+    """The specification of a cluster. `service_time` is the CPU time that a node takes to handle one event, in
+    microseconds.
 
     `workload` is the workload of the first service. `workloads` holds those of the other services, and each of them
     names its service. Use `work` to look up either kind.

@@ -185,7 +185,8 @@ def run_scenario(
     make_deadline: Callable[[], Callable[[], bool]] = lambda: never,
     given: str = "",
 ) -> RunRecord:
-    """Run a scenario and check it. `make_deadline()` is called when the checking begins; it returns a function that
-    tells when to stop."""
+    """Run a scenario and check it. `make_deadline()` is called when checking starts, and must return a function that
+    returns True once checking should stop.
+    """
     run = Run(scenario, seed, given).play()
     return earned(run, run.result(make_deadline()))

@@ -43,7 +43,9 @@ from playground.system_api import Done
 
 
 class Served:
-    """A cluster that serves. Its methods may be called from any thread; they raise what has ended the run, if any."""
+    """A cluster that is serving real clients, as returned by `serve_cluster`. Its methods may be called from any
+    thread. If an exception has ended the run, they raise it.
+    """
 
     def __init__(self, run: Run, ports: Ports, thread: ThreadPoolExecutor, chaos: str = "") -> None:
         self.run = run
@@ -79,15 +81,17 @@ class Served:
             raise TimeoutError("the condition cannot come true, because the run has ended") from None
 
     def look[T](self, function: Callable[[Session], T]) -> T:
-        """Call `function` while the world stands still."""
+        """Call `function` with the session while the simulation is paused, and return its result."""
         return self._call(lambda: function(self.run.session))
 
     def do(self, command: str) -> Done:
-        """Carry out a line of the command language. Raises BadInput."""
+        """Execute one command of the script language. Raises BadInput if the command is invalid."""
         return self._call(self._remote.when_accepted(command, "console"))
 
     def ask(self, question: str) -> Any:
-        """The answer to a question such as `leader(raft)`: a name, a number, a truth value, a list or None."""
+        """Evaluate a script-language query such as `leader(raft)`, and return a name, a number, a boolean, a list or
+        None.
+        """
         return self._call(lambda: self._remote.ask(question))[0]
 
     @overload
@@ -97,8 +101,9 @@ class Served:
     def until[T](self, condition: Callable[[Session], T], within: float = ...) -> T: ...
 
     def until(self, condition: str | Callable[[Session], Any], within: float = 120.0) -> Any:
-        """Wait until a condition is true, and return its value. It is a text such as `leader(raft)`, or a function of
-        the session. Raises TimeoutError after `within` seconds."""
+        """Wait until a condition is true, and return its value. The condition is a script-language query such as
+        `leader(raft)`, or a function that takes the session. Raises TimeoutError after `within` seconds.
+        """
         if isinstance(condition, str):
             return self._call(self._remote.until(condition, within))[0]
         end = time.monotonic() + within
@@ -108,20 +113,24 @@ class Served:
         return found
 
     def addresses(self, service: str, client: str = "") -> dict[str, tuple[str, int]]:
-        """Host and port by server. `client` chooses among several client nodes with gateways."""
+        """Return the host and port of each server, by name. If several client nodes have gateways for real clients,
+        `client` selects one of them.
+        """
         return self.look(lambda _: {each.server: each.address for each in self.server.ports.of(service, client)})
 
     def hosts(self, service: str, client: str = "") -> str:
-        """The addresses as client libraries take it: `127.0.0.1:2181,127.0.0.1:2182`."""
+        """Return the addresses as a connection string for client libraries, such as `127.0.0.1:2181,127.0.0.1:2182`."""
         return self.look(lambda _: ",".join(map(str, self.server.ports.of(service, client))))
 
     def environment(self) -> dict[str, str]:
-        """The variables by which another process finds the ports and the control API. The first call opens that API."""
+        """Return the environment variables with which another process can find the ports and the control API. The first
+        call starts the control API.
+        """
         self._control = self._control or ControlPort(self._remote, is_strict=True)
         return self._call(self.server.ports.variables) | self._control.variables
 
     def stop(self) -> None:
-        """Close the ports, and let time stand still. Stopping twice is fine."""
+        """Close the ports and stop the simulation. It is safe to call this more than once."""
         self._is_over = True
         try:
             self._life.result()
@@ -130,7 +139,7 @@ class Served:
                 self._control.close()
 
     def finish(self) -> RunRecord:
-        """Stop, heal everything, and run all checks."""
+        """Stop serving, heal all faults, run all checks, and return the result."""
         self.stop()
         self.result = self._checked()
         return self.result
@@ -154,9 +163,9 @@ def serving(
     real_timings: bool = False,
     may_fail: Sequence[str] = (),
 ) -> Iterator[Served]:
-    """Serve a cluster on free loopback ports until the end of the block. It is named as for `playground serve`, by
-    systems or a scenario, or given as a value. `nodes`, `settings`, `chaos`, `real_timings` and `may_fail` are
-    `--nodes`, `--set`, `--chaos`, `--real-timings` and `--allow`.
+    """Serve a cluster on free loopback ports until the end of the block. `cluster` names systems or a scenario, as for
+    `playground serve`, or is a `Spec` or a `Scenario`. `nodes`, `settings`, `chaos`, `real_timings` and `may_fail`
+    correspond to `--nodes`, `--set`, `--chaos`, `--real-timings` and `--allow`.
 
     A scenario's steps happen in real time. Raises BadInput.
     """

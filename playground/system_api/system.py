@@ -50,7 +50,9 @@ _TYPO_SIMILARITY = 0.8
 
 
 class System(msgspec.Struct, frozen=True, kw_only=True):
-    """One system: its name and its parts. Every part has a default, but a system needs `machines` to run."""
+    """The definition of a simulated system, such as Raft: its name and its components. Every component has a default,
+    but a system needs `machines` to run.
+    """
 
     name: str
     """The value of `kind` that selects this system in a cluster, and the name of its packages."""

@@ -19,9 +19,10 @@ from playground.text import join_with_and
 
 @dataclass(frozen=True)
 class Holdings:
-    """Who holds the items of one kind. By node, `counts` has their number and `items` their names. `down` are the
-    nodes that do not run, and `unheld` the items that nobody holds. `imbalance` is the largest count in percent of
-    the mean."""
+    """The distribution of one kind of item, such as partitions, across nodes. For each node, `counts` has the number of
+    its items and `items` their names. `down` lists the nodes that are not running, and `unheld` the items without an
+    owner. `imbalance` is the largest count as a percentage of the mean.
+    """
 
     kind: str
     counts: dict[str, int]
@@ -33,7 +34,9 @@ class Holdings:
 
 @dataclass(frozen=True)
 class HandOver:
-    """An item that has passed from its last holder, `old`, to a `new` one. Either is empty if there is none."""
+    """The reassignment of one item from its `old` owner to a `new` one. Either name is empty if there is no
+    such owner.
+    """
 
     item: str
     old: str
@@ -42,9 +45,11 @@ class HandOver:
 
 @dataclass(frozen=True)
 class Move:
-    """A change of holders, in which `moved` of `total` items, or `share` percent, got a new one. `gained` counts them
-    by node. The ring has `by_modulo`, the replicas that hash mod n would move, but no `hand_overs`. A rebalance or
-    a failover `began` when the first partition lost its holder."""
+    """A data movement or ownership change, in which `moved` of `total` items (`share` percent) got a new owner.
+    `gained` counts these items by node. For the ring, `hand_overs` is empty, and `by_modulo` is the number of replicas
+    that placement by hash mod n would have moved. For a rebalance or a failover, `began` is the time at which the first
+    partition lost its owner.
+    """
 
     kind: str
     group: str

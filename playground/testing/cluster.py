@@ -65,8 +65,10 @@ class NoClient(BadInput, AttributeError):
 
 
 class Cluster(TypedFaults):
-    """A running cluster. Nodes are named as in the spec (`n1`.., `c1`..). The attributes `raft`,
-    `ring`, `broker` and `keeper` are the clients of those systems, on the calling task's client node."""
+    """A running cluster. Nodes are named as in the spec: servers `n1`, `n2`, ... and clients `c1`, `c2`, ... The
+    attributes `raft`, `ring`, `broker` and `keeper` are clients for those systems, which run on the calling task's
+    client node.
+    """
 
     host: Host
 
@@ -111,7 +113,9 @@ class Cluster(TypedFaults):
 
     @asynccontextmanager
     async def opened(self) -> AsyncIterator[None]:
-        """Inside the block the cluster uses Trio's time, and tasks use its network if a service offers sockets."""
+        """Run the cluster on Trio's clock for the duration of the block. If a service offers sockets, tasks use the
+        simulated network.
+        """
         offers = ((self.session.system(service.name).user_code, service.name) for service in self.session.spec.services)
         sockets = (code.sockets(self.host, name, lambda: self.here) for code, name in offers if code.has_sockets)
         self._is_closed = False
@@ -135,12 +139,12 @@ class Cluster(TypedFaults):
 
     @property
     def nodes(self) -> tuple[str, ...]:
-        """The names of the servers that the cluster began with."""
+        """The names of the cluster's initial servers."""
         return self.session.spec.nodes
 
     @property
     def current_nodes(self) -> tuple[str, ...]:
-        """The names of the servers now, including added or stopped ones and excluding removed ones."""
+        """The names of the current servers, including added or stopped ones and excluding removed ones."""
         if "current_nodes" in vars(self):
             return cast("tuple[str, ...]", vars(self)["current_nodes"])
         self.session.answers.copy_outcomes_from(self.world)
@@ -159,22 +163,22 @@ class Cluster(TypedFaults):
 
     @property
     def here(self) -> str:
-        """The node of the calling task. The test itself is on the first client."""
+        """The node on which the calling task runs. The test itself runs on the first client node."""
         return _NODE.get(self.session.spec.clients[0])
 
     @property
     def world(self) -> World:
-        """The world, for inspection."""
+        """The underlying simulation (a `World`), for inspection."""
         return self.session.world
 
     @property
     def now(self) -> float:
-        """True simulated time in seconds."""
+        """The simulated time in seconds, unaffected by any node's clock skew or drift."""
         return self.world.now / SECOND
 
     @cached_property
     def in_chaos(self) -> bool:
-        """Whether the random faults of the marker `chaos` are still being injected."""
+        """Whether the random faults of the pytest marker `chaos` are still being injected."""
         return False
 
     async def outlast_chaos(self) -> None:
@@ -182,22 +186,30 @@ class Cluster(TypedFaults):
         await trio.lowlevel.checkpoint()
 
     def figures(self, service: str) -> Figures:
-        """What the service's clients have got so far, and its work of recovery. Raises BadInput for an unknown name."""
+        """Return the service's metrics so far, such as availability, latency and recovery work. Raises BadInput for an
+        unknown service.
+        """
         name = Inquiry(self.session).service(service)
         return in_seconds(self._measured().figures(name)[name])
 
     def holdings(self, service: str, kind: str | None = None, *, group: str | None = None) -> Holdings:
-        """Who holds the service's items of one kind now, or the partitions of one consumer group."""
+        """Return which nodes currently hold the service's items of one `kind`, or the partitions of one consumer
+        `group`.
+        """
         name = Inquiry(self.session).service(service)
         return holdings_of(self._measured(), name, kind, group)
 
     def moves(self, service: str, kind: str | None = None) -> list[Move]:
-        """What has moved in the service, oldest first. Of a long run, only the latest moves are kept."""
+        """Return the service's data movements and ownership changes, oldest first. A long run keeps only the most
+        recent ones.
+        """
         name = Inquiry(self.session).service(service)
         return moves_of(self._measured().services[name].balance, kind, self.world.now)
 
     def events(self, service: str | Sequence[str] = (), kind: EventKind | Sequence[EventKind] = ()) -> EventStream:
-        """What happens from this call on, in these services and of these kinds; by default, everything."""
+        """Return a stream of the events that occur after this call, filtered by `service` and `kind` (default: all
+        events).
+        """
         if self._is_closed:
             raise BadInput(f"{BLOCK_HAS_ENDED}; call `events` inside it, before what you want to see")
         if self._event_source is None:
@@ -206,11 +218,13 @@ class Cluster(TypedFaults):
         return self._event_source.stream(service, kind)
 
     def report(self, *, verbose: bool = False) -> str:
-        """The report of the run so far. After the cluster's block, it first heals all faults, and has every check."""
+        """Return the text report of the run so far. If it is called after the cluster's block has ended, it first heals
+        all faults, and the report includes every check.
+        """
         return report_text(self._reported(), verbose)
 
     def html_report(self) -> HtmlReport:
-        """The same as a web page, with plots."""
+        """Return the `report` as an HTML page with plots."""
         return report_page(self._reported())
 
     def markdown_report(self) -> str:
@@ -237,9 +251,10 @@ class Cluster(TypedFaults):
         return self._checked
 
     async def do(self, line: str) -> Any:
-        """Carry out a command, or any lines of a script. Returns the outcome of a single request, and otherwise
-        None. Only the outcomes `Failed` and `Unknown` are false. A refused `cas` is `Ok(False)`, so read its
-        `value`. As in a script, a change of Cassandra's members first waits for the previous one.
+        """Execute a command, or several lines of a script. Returns the outcome if `line` is a single request, and
+        otherwise None. The only falsy outcomes are `Failed` and `Unknown`. A `cas` whose comparison fails returns
+        `Ok(False)`, so check its `value`. As in a script, a Cassandra membership change first waits for the previous
+        one.
 
         Raises BadInput for a mistake, and AssertionError if an `expect`, a `wait until` or another step fails.
         """
@@ -268,8 +283,10 @@ class Cluster(TypedFaults):
 
     @block
     async def fault(self, line: str) -> AsyncIterator[None]:
-        """Keep the fault of a script's line, such as `disk n1 full`, active until the block ends in any way. Like
-        every block, it leaves other faults active. A command or a random fault can end it early."""
+        """Inject a fault that is written as a script command, such as `disk n1 full`, and clear it when the block
+        exits, even by an exception. Like the other fault blocks, it leaves other faults active. A command or a random
+        fault can clear it early.
+        """
         command = parse(line, "the block", names=names_now(self.session, self._names))
         await trio.lowlevel.checkpoint()
         await self._until_elected(command)
@@ -330,8 +347,10 @@ class Cluster(TypedFaults):
     def ask[T](self, question: str, kind: type[T]) -> T: ...
 
     def ask(self, question: str, kind: type | None = None) -> Any:
-        """The answer to a question such as `leader(raft)`: a name, a number, a truth value, a list or None. A time is
-        in milliseconds. With a `kind` such as `int`, the answer has that type, or the test fails."""
+        """Evaluate a script-language query such as `leader(raft)`, and return a name, a number, a boolean, a list or
+        None. Times are in milliseconds. If `kind` is a type such as `int`, the test fails unless the result has that
+        type.
+        """
         __tracebackhide__ = True
         answer, text = TextQuestion(question, self.session, self._names).answer()
         if kind is float and type(answer) is int:
@@ -343,7 +362,7 @@ class Cluster(TypedFaults):
     async def call(
         self, service: str, command: Record, client: str | None = None, n: int = 0, r: int = 0, w: int = 0
     ) -> Any:
-        """Send `command` through the client machine of `service` on `client` (the first client node if None).
+        """Send `command` to `service` from the client node `client` (default: the first one), and return the outcome.
 
         `n`, `r` and `w` set the quorums of a request to a ring; 0 uses its settings. The result is `Ok`, `Failed` or
         `Unknown`, and `Found` for reads from a ring. Raises BadInput if there is no such client or service.
@@ -358,8 +377,10 @@ class Cluster(TypedFaults):
     async def until(
         self, condition: str | Callable[[], bool], within: float = 10.0, what: str = "the condition"
     ) -> Any:
-        """Wait until a condition holds, checking it every simulated millisecond. It is a function, or a text such as
-        `leader(raft)`, whose answer is returned. Raises TimeoutError after `within` seconds."""
+        """Wait until a condition holds, checking it every simulated millisecond. The condition is a function, or a
+        script-language query such as `leader(raft)`, whose result is returned. Raises TimeoutError after `within`
+        seconds.
+        """
         if isinstance(within, str):
             raise BadInput("within is a number of seconds, as in within=2")
         if callable(condition):
@@ -397,15 +418,17 @@ class Cluster(TypedFaults):
         return placed
 
     def machine(self, node: str, service: str) -> Machine | None:
-        """The machine of `service` on `node`; None while the node is down."""
+        """Return the state machine that runs `service` on `node`, or None while the node is down."""
         return self.world.machine(node, Inquiry(self.session).service_called(service))
 
     def leader(self, service: str) -> str | None:
-        """The running leader with the highest term; None if there is none."""
+        """Return the running leader with the highest term, or None if there is none."""
         return self.session.leader(Inquiry(self.session).service(service))
 
 
 def run[*Ts, T](main: Callable[[*Ts], Awaitable[T]], *args: *Ts, pace: Pace | None = None) -> T:
-    """`trio.run` in simulated time, at full speed or at a `pace` such as `Pace(1, time.monotonic)`."""
+    """Run `main` like `trio.run`, but in simulated time: at full speed, or at a `pace` such as `Pace(1,
+    time.monotonic)`.
+    """
     with seeded_batches(Random(0)):  # Tasks may race before a cluster with its own seed is open.
         return trio.run(main, *args, clock=SteppingClock(pace=pace))

@@ -56,7 +56,9 @@ MOST_UNREAD = 1_000
 
 @dataclass(frozen=True)
 class ClusterEvent:
-    """One sentence of what happened, at a `time` in seconds. `node` is the first of the `nodes` that it is about."""
+    """An entry of the event log. `text` describes the event, and `time` is in seconds. `nodes` are the nodes involved,
+    and `node` is the first of them. For the kind `missed`, `missed` is the number of events that the stream dropped.
+    """
 
     time: float
     service: str
@@ -73,7 +75,9 @@ class ClusterEvent:
 
 
 class EventStream:
-    """What `cluster.events` returns. `async for` reads it until the cluster's block ends."""
+    """A stream of events, as returned by `cluster.events`. An `async for` loop over it ends when the cluster's block
+    ends.
+    """
 
     def __init__(self, services: Collection[str], kinds: Collection[str]) -> None:
         self._services = services

@@ -15,7 +15,7 @@ from playground.text import Paragraph
 
 
 class ChecksFailed(AssertionError):
-    """Raised at the end of a test, or of `open_cluster(checks=True)`, if some `checks` do not hold."""
+    """Raised at the end of a test, or of an `open_cluster(checks=True)` block, if the listed `checks` fail."""
 
     checks: tuple[str, ...] = ()
 

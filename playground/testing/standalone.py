@@ -38,10 +38,10 @@ async def open_cluster(
     measure: bool = True,
     **settings: Any,
 ) -> AsyncIterator[Cluster]:
-    """Start a cluster that uses Trio's time until the end of the block. It takes a `Spec`, or a name and settings, as
-    in `open_cluster("side-by-side", nodes=7)`. With `checks`, the block ends by healing all faults, and can raise
-    ChecksFailed. `measure=False` is faster if you need no metrics or reports. They then come from a replay, which
-    raises BadInput if it differs from the original run.
+    """Run a cluster on Trio's clock until the end of the block. Pass a `Spec`, or a preset name and settings, as in
+    `open_cluster("side-by-side", nodes=7)`. With `checks=True`, leaving the block heals all faults and runs the checks,
+    which can raise ChecksFailed. `measure=False` is faster if you need no metrics or reports. If you request them
+    anyway, they are computed from a replay, which raises BadInput if it diverges from the original run.
 
     This requires a `SteppingClock`: use `run_simulated`, or a pytest-trio fixture that returns one.
     """

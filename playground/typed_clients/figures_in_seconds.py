@@ -27,8 +27,9 @@ class _TupleFigures(NamedTuple):
 
 
 class Figures(_TupleFigures):
-    """A service's column of the report, with times in seconds. A metric is None if nothing could be measured.
-    `served_share` is from 0 to 1, while `availability` and all other shares are in percent.
+    """The metrics of one service, as in the report, with times in seconds. A metric is None if it could not be
+    measured. `served_share` is a fraction from 0 to 1, while `availability` and the other `_share` fields are
+    percentages.
 
     The later figures are attributes only, so that a test can go on unpacking the first nine.
     """

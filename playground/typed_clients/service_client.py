@@ -51,14 +51,17 @@ class RequestError(Exception):
 
 
 class RequestFailed(RequestError):
-    """Raised for a request that was not carried out, and never will be. It is safe to repeat. A read that gets no
-    response raises it too."""
+    """Raised for a request that was not executed and never will be, so it is safe to retry. A read that gets no
+    response also raises it.
+    """
 
     meaning = "has failed"
 
 
 class UnknownOutcome(RequestError):
-    """Raised for a request that may have been carried out, or may be later, or never."""
+    """Raised for a request whose outcome is unknown: it may have been executed, may still be executed later, or may
+    never be.
+    """
 
     meaning = "has an unknown outcome"
 
@@ -132,16 +135,18 @@ class ServiceClient:
 
     @property
     def node(self) -> str:
-        """The client node that sends its requests. If it is dead, they fail. If it is paused, they wait."""
+        """The client node that sends this client's requests. Requests fail while that node is down, and wait while it
+        is paused.
+        """
         return self._caller.node
 
     @property
     def service(self) -> str:
-        """The name of its service."""
+        """The name of the service that this client sends requests to."""
         return self._caller.service
 
     def on(self, node: str, *, service: str | None = None) -> Self:
-        """The client on another client node, or that of another service of the same system."""
+        """Return a client that runs on another client node, or that uses another `service` of the same system."""
         return type(self)(self._session, self._host, node, service or self.service)
 
     async def _leader(self, find: Callable[[], str | None], of: str, other_than: str | None, within: float) -> str:

@@ -46,7 +46,7 @@ class TypedFaults(ABC):
         await self.do(f"restart {_listed(nodes)}")
 
     async def pause(self, *nodes: str) -> None:
-        """Stop the processes of these nodes without ending them. Their messages wait."""
+        """Suspend the processes of these nodes. Incoming messages are queued."""
         await self.do(f"pause {_listed(nodes)}")
 
     def paused(self, *nodes: str) -> Block:
@@ -60,16 +60,19 @@ class TypedFaults(ABC):
     # ------------------------------------------------------------ groups of nodes
 
     async def partition(self, *groups: Nodes) -> None:
-        """Separate these groups; a node in two of them is a bridge, and a node in none keeps its links. It replaces
-        an earlier partition."""
+        """Partition the network into these groups, replacing any earlier partition. A node in two groups is a bridge,
+        and an unlisted node keeps its links.
+        """
         await self.do(_partition(groups))
 
     def partitioned(self, *groups: Nodes) -> Block:
-        """Separate these groups until the end of the block. An outer block's partition then returns."""
+        """Partition the network into these groups until the end of the block. The partition of an enclosing block is
+        then restored.
+        """
         return self.fault(_partition(groups))
 
     async def isolate(self, *nodes: str) -> None:
-        """Cut these nodes off from the other servers. Clients still reach them."""
+        """Isolate these nodes from the other servers. Clients can still reach them."""
         await self.do(f"isolate {_listed(nodes)}")
 
     def isolated(self, *nodes: str) -> Block:
@@ -96,15 +99,17 @@ class TypedFaults(ABC):
         await self.do(_slow(_links(a, b, one_way), seconds))
 
     def slowed(self, a: Nodes, b: Nodes, seconds: float, *, one_way: bool = False) -> Block:
-        """Slow these links down until the end of the block."""
+        """Add latency between `a` and `b`, as `slow` does, until the end of the block."""
         return self.fault(_slow(_links(a, b, one_way), seconds))
 
     async def lose(self, a: Nodes, b: Nodes, share: float, *, one_way: bool = False) -> None:
-        """Lose a share, from 0 to 1, of the packets between `a` and `b`, or only of those from `a` to `b`."""
+        """Drop a fraction (`share`, from 0 to 1) of the packets between `a` and `b`, or only of those from
+        `a` to `b`.
+        """
         await self.do(_lose(_links(a, b, one_way), share))
 
     def lossy(self, a: Nodes, b: Nodes, share: float, *, one_way: bool = False) -> Block:
-        """Lose packets on these links until the end of the block."""
+        """Drop a fraction of the packets between `a` and `b`, as `lose` does, until the end of the block."""
         return self.fault(_lose(_links(a, b, one_way), share))
 
     async def heal(self) -> None:

@@ -103,7 +103,7 @@ def embed(
     hidden: frozenset[Detail] = frozenset(),
     replicas: Replicas | None = None,
 ) -> str:
-    """A `<div>` that plays a recording from the instant `since` (us) on, without a verdict.
+    """Return an HTML `<div>` that plays a recording, starting at `since` microseconds. It shows no verdict.
 
     A page can have any number of them, and needs `embed_assets()` once. Its tiles leave out the `hidden` details, and
     draw the `replicas` of one key if those are given.
@@ -113,7 +113,7 @@ def embed(
 
 
 def embed_assets() -> str:
-    """The `<style>` and the `<script>` of the player, for any place in somebody else's page."""
+    """Return the `<style>` and `<script>` elements that `embed` needs. Include them once, anywhere in your page."""
     script = "".join(_scripts())
     return f"<style>{source(STYLE)}</style>\n<script>{script}</script>"
 

@@ -9,12 +9,12 @@ from playground.systems.broker import MOST_TOPICS, PARTITIONS
 LIMITS = (
     Limit("topics that a script declares", f"{MOST_TOPICS}"),
     Limit("partitions of a topic", f"{PARTITIONS.most:,}"),
-    Limit("partitions of a cluster", f"{MOST_PARTITIONS:,}", "The controller refuses the topic."),
-    Limit("a request of a Kafka client", size(LARGEST_REQUEST), "The connection ends."),
-    Limit("a Kafka request without records", size(LARGEST_WITHOUT_RECORDS), "The connection ends."),
+    Limit("partitions of a cluster", f"{MOST_PARTITIONS:,}", "The controller rejects the topic."),
+    Limit("a request of a Kafka client", size(LARGEST_REQUEST), "The connection is closed."),
+    Limit("a Kafka request without records", size(LARGEST_WITHOUT_RECORDS), "The connection is closed."),
     Limit(
         "the records of a Kafka request",
         f"{MOST_RECORDS:,}, and {size(MOST_INFLATED)} uncompressed",
-        "They are refused.",
+        "The records are rejected.",
     ),
 )

@@ -17,15 +17,15 @@ WITHOUT_EFFECT = {
     ("file.delete.delay.ms", "index.interval.bytes", "preallocate", "segment.index.bytes"): (
         "A log has no files or indexes."
     ),
-    ("flush.ms",): "Nothing is synced by time, as in a Kafka without `log.flush.scheduler.interval.ms`.",
+    ("flush.ms",): "Logs are not flushed on a timer, as in Kafka without `log.flush.scheduler.interval.ms`.",
     ("local.retention.bytes", "local.retention.ms", "remote.log.copy.disable", "remote.log.delete.on.disable"): (
-        "There is no tiered storage; `remote.storage.enable=true` is refused."
+        "There is no tiered storage; `remote.storage.enable=true` is rejected."
     ),
     (
         "leader.replication.throttled.replicas",
         "leader.replication.throttled.rate",
         "replica.alter.log.dirs.io.max.bytes.per.second",
-    ): "Only the follower's throttle counts, in the reassignments that begin after it was set.",
+    ): "Only the follower throttle applies, and only to reassignments that start after it is set.",
     ("background.threads", "log.cleaner.threads", "num.io.threads", "num.network.threads", "num.replica.fetchers"): (
         "A broker has no threads."
     ),

@@ -4,6 +4,6 @@ from playground.io import Limit, size
 from playground.protocols.redis.resp import LONGEST_REQUEST, LONGEST_VALUE
 
 LIMITS = (
-    Limit("a value from a Redis client", size(LONGEST_VALUE), "The connection ends."),
-    Limit("a request of a Redis client", size(LONGEST_REQUEST), "The connection ends."),
+    Limit("a value from a Redis client", size(LONGEST_VALUE), "The connection is closed."),
+    Limit("a request of a Redis client", size(LONGEST_REQUEST), "The connection is closed."),
 )

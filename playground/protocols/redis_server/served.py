@@ -42,7 +42,7 @@ OF_THE_SERVICE = {
 }
 """For each of them: the setting of the service that gives it its value."""
 WITHOUT_EFFECT: dict[str, dict[str, Setting | None]] = {
-    "Only the append-only file is written, and Redis would load nothing else either.": {
+    "Only the append-only file is written, which is also the only file that Redis would load.": {
         "SAVE": None,
         "BGSAVE": None,
         "save": Setting("", "([0-9]+ [0-9]+ ?)*"),
@@ -71,7 +71,7 @@ WITHOUT_EFFECT: dict[str, dict[str, Setting | None]] = {
         "zset-max-listpack-entries": Setting("128", SIZE),
         "zset-max-listpack-value": Setting("64", SIZE),
     },
-    "Memory is freed at once, and there is no server log.": {
+    "Memory is freed immediately, and there is no server log.": {
         **{f"lazyfree-lazy-{cause}": Setting("no", YES_OR_NO) for cause in ("eviction", "expire", "user-del")},
         "loglevel": Setting("notice", "debug|verbose|notice|warning|nothing"),
     },
@@ -100,15 +100,15 @@ def without_effect(words: list[bytes]) -> Iterator[str]:
             yield name
 
 
-COLUMNS = ("commands and settings", "here")
+COLUMNS = ("commands and settings", "behaviour in the playground")
 
 
 def rows() -> Iterator[tuple[str, str]]:
     """For the reference."""
     groups = {
         "`CONFIG SET` changes them until the next restart.": [*DONE],
-        "`CONFIG SET` refuses another value. Give the service its setting instead.": [*OF_THE_SERVICE],
-        "`CONFIG SET` refuses another value.": [*FIXED],
+        "`CONFIG SET` rejects any change. Use the corresponding `redis_server` setting instead.": [*OF_THE_SERVICE],
+        "`CONFIG SET` rejects any change.": [*FIXED],
         **{f"No effect. {instead}": [*names] for instead, names in WITHOUT_EFFECT.items()},
     }
     return ((", ".join(f"`{name}`" for name in names), what) for what, names in groups.items())

@@ -6,19 +6,19 @@ from algorithms.keeper.requests import LARGEST_MULTI_READ
 from playground.io import size
 from playground.protocols.zookeeper.protocol import Op
 
-COLUMNS = ("request (opcode)", "its own errors", "notes")
+COLUMNS = ("request (opcode)", "specific errors", "notes")
 
 OF_CREATE = "NONODE NODEEXISTS NOAUTH INVALIDACL NOCHILDRENFOREPHEMERALS"
 OF_READS = "NONODE NOAUTH"
-BY_KIND = "As in 3.9, `Data` and `Children` mean one-time watches only, and the types for persistent ones are known."
+BY_KIND = "As in 3.9, `Data` and `Children` match only one-time watches. The persistent watch types are supported."
 
 NOTES = {
     Op.CREATE: ("create", OF_CREATE, ""),
     Op.CREATE_2: ("create2", OF_CREATE, ""),
-    Op.CREATE_CONTAINER: ("createContainer", OF_CREATE, "The leader looks for empty ones every `container_interval`."),
-    Op.CREATE_TTL: ("createTTL", OF_CREATE, "It needs no `extendedTypesEnabled`."),
+    Op.CREATE_CONTAINER: ("createContainer", OF_CREATE, "Empty ones are deleted every `container_interval`."),
+    Op.CREATE_TTL: ("createTTL", OF_CREATE, "Works without `extendedTypesEnabled`."),
     Op.DELETE: ("delete", "NONODE NOAUTH BADVERSION NOTEMPTY", "The root and the system znodes give `BADARGUMENTS`."),
-    Op.EXISTS: ("exists", "NONODE", "As in 3.8.0, it needs no permission. ZooKeeper 3.8.6 asks for `r`."),
+    Op.EXISTS: ("exists", "NONODE", "As in 3.8.0, it needs no permission. ZooKeeper 3.8.6 requires `r`."),
     Op.GET_DATA: ("getData", OF_READS, ""),
     Op.SET_DATA: ("setData", "NONODE NOAUTH BADVERSION", ""),
     Op.GET_ACL: ("getACL", OF_READS, ""),
@@ -27,15 +27,15 @@ NOTES = {
     Op.GET_CHILDREN_2: ("getChildren2", OF_READS, "The names are sorted."),
     Op.SYNC: ("sync", "", ""),
     Op.PING: ("ping", "", ""),
-    Op.CHECK: ("check", "NONODE NOAUTH BADVERSION", "Outside of a multi it gives `UNIMPLEMENTED`."),
-    Op.MULTI: ("multi", "RUNTIMEINCONSISTENCY", "Each part has the errors of its own request."),
-    Op.RECONFIG: ("reconfig", "UNIMPLEMENTED", "It is not served: the voters are fixed."),
+    Op.CHECK: ("check", "NONODE NOAUTH BADVERSION", "Outside a multi, it returns `UNIMPLEMENTED`."),
+    Op.MULTI: ("multi", "RUNTIMEINCONSISTENCY", "Each operation can also return its own errors."),
+    Op.RECONFIG: ("reconfig", "UNIMPLEMENTED", "Not supported, because the voters are fixed."),
     Op.CHECK_WATCHES: ("checkWatches", "NOWATCHER", BY_KIND),
     Op.REMOVE_WATCHES: ("removeWatches", "NOWATCHER", BY_KIND),
-    Op.MULTI_READ: ("multiRead", OF_READS, f"Each read fails alone. Results have {size(LARGEST_MULTI_READ)} at most."),
+    Op.MULTI_READ: ("multiRead", OF_READS, f"Reads fail independently. Result limit: {size(LARGEST_MULTI_READ)}."),
     Op.AUTH: ("auth", "AUTHFAILED", "The only scheme is `digest`."),
     Op.SET_WATCHES: ("setWatches", "", ""),
-    Op.SASL: ("sasl", "AUTHFAILED", "It is not served: there are no accounts."),
+    Op.SASL: ("sasl", "AUTHFAILED", "Not supported, because there are no accounts."),
     Op.GET_EPHEMERALS: ("getEphemerals", "", ""),
     Op.GET_ALL_CHILDREN_NUMBER: ("getAllChildrenNumber", OF_READS, ""),
     Op.SET_WATCHES_2: ("setWatches2", "", ""),

@@ -167,7 +167,7 @@ class ScriptSource(Record, frozen=True):
 
 
 class Scenario(Record, frozen=True):
-    """A cluster, the steps and random faults that happen to it, and the verdict that is expected.
+    """A cluster specification, the steps and random faults to apply to it, and the expected verdict.
 
     A scenario is immutable, and is refined in stages that each return a copy: `load` reads it, `with_profile` and
     `what_if` apply command-line options, and a run finally calls `drawn_for_seed`.

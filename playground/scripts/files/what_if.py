@@ -39,9 +39,9 @@ from playground.scripts.steps import VALUE_PLACEHOLDER
 
 
 def load_edited(name: str | Path, settings: Sequence[str] = ()) -> Scenario:
-    """Load a scenario by its built-in name, from a script, a TOML file, or a Python file with the code of a server.
-    `settings` is a list of texts such as `"nodes=3"`, each of which does what `--set` does. One that the cluster does
-    not have, or that makes a step impossible, raises `BadInput`.
+    """Load a built-in scenario by name, or load one from a script, a TOML file, or a Python file that implements a
+    server. `settings` is a list of overrides such as `"nodes=3"`, as for `--set`. Raises `BadInput` if a setting is
+    unknown or makes a step impossible.
     """
     if isinstance(settings, str | Mapping) or not all(isinstance(setting, str) for setting in settings):
         raise BadInput(f'settings must be a list of strings such as ["nodes=3"], not {brief(repr(settings))}')

@@ -46,7 +46,7 @@ SERVERS = {
     "controller_socket_timeout": Default(30 * SECOND, "controller.socket.timeout.ms"),
     "controller_quorum_request_timeout": Default(2 * SECOND, "controller.quorum.request.timeout.ms"),
     "replica_fetch_backoff": Default(SECOND, "replica.fetch.backoff.ms"),
-    "controller_heartbeat_interval": Default(500 * MS, remark="As long as an idle fetch of the metadata log waits."),
+    "controller_heartbeat_interval": Default(500 * MS, remark="The wait time of an idle metadata log fetch."),
     "group_consumer_min_session_timeout": Default(45 * SECOND, "group.consumer.min.session.timeout.ms"),
     "group_consumer_max_session_timeout": Default(60 * SECOND, "group.consumer.max.session.timeout.ms"),
     "group_consumer_min_heartbeat_interval": Default(5 * SECOND, "group.consumer.min.heartbeat.interval.ms"),

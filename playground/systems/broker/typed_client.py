@@ -22,15 +22,18 @@ LONGEST_START = 5 * SECOND
 
 
 class BrokerClient(ServiceClient):
-    """`cluster.broker`: Kafka's administrator, idempotent producer and consumer. Keys and values are texts."""
+    """The client in `cluster.broker`, which acts as a Kafka admin client, idempotent producer and consumer. Keys and
+    values are strings.
+    """
 
     kind = "broker"
 
     async def create_topic(
         self, topic: str, *, partitions: int = 1, replicas: int | None = None, min_insync_replicas: int | None = None
     ) -> None:
-        """Create a topic. What is None is taken from the brokers' settings. Fails with `TOPIC_ALREADY_EXISTS` if it
-        exists."""
+        """Create a topic. Arguments that are None default to the brokers' settings. Fails with `TOPIC_ALREADY_EXISTS`
+        if the topic exists.
+        """
         if min_insync_replicas is not None:
             min_insync_replicas = checked_number(min_insync_replicas, "min_insync_replicas", NODES)
         request = commands.CreateTopic(
@@ -51,8 +54,9 @@ class BrokerClient(ServiceClient):
         partition: int | None = None,
         acks: Literal[0, 1, "all"] | None = None,
     ) -> TopicRecord:
-        """Append a record to this partition, or to that of its key. Returns it with its offset (-1 with acks=0). All
-        records without a key share a partition."""
+        """Produce a record to `partition`, or else to the partition of its key. Returns the record with its offset (-1
+        with acks=0). All records without a key go to the same partition.
+        """
         if acks is not None and str(acks) not in ("0", "1", "all"):
             raise BadInput(f'acks must be 0, 1 or "all", not {acks!r}')
         request = commands.ProduceRecord(
@@ -67,8 +71,9 @@ class BrokerClient(ServiceClient):
         return record_of(commands.Consumed(produced.partition, produced.offset, request.key, request.value))
 
     async def fetch(self, topic: str, partition: int = 0, *, offset: int | None = None) -> list[TopicRecord]:
-        """Read one partition from `offset`, or from its beginning, up to its high watermark. It needs no group. It
-        waits out a failover."""
+        """Read one partition from `offset`, or from its start, up to its high watermark. It needs no consumer group,
+        and waits for a failover to complete.
+        """
         place = _partition(topic, partition)
         position = -1 if offset is None else checked_number(offset, "offset", OFFSETS)
         records: list[TopicRecord] = []
@@ -93,7 +98,9 @@ class BrokerClient(ServiceClient):
 
     @block
     async def consumer(self, *topics: str, group: str | None = None) -> AsyncIterator[Consumer]:
-        """Read topics during the block, as a member of `group` or alone. It begins once partitions are assigned."""
+        """Consume topics for the duration of the block, as a member of `group` or as a standalone consumer. The block
+        starts once partitions are assigned.
+        """
         if not topics:
             raise BadInput('a consumer needs a topic, as in consumer("orders", group="billing")')
         name = "" if group is None else checked_text(group, "a group")
@@ -105,7 +112,9 @@ class BrokerClient(ServiceClient):
             yield consumer
 
     async def committed(self, group: str, topic: str, partition: int = 0) -> int | None:
-        """The offset at which a group would go on reading; None if it has committed none, or has no coordinator now."""
+        """Return the group's committed offset for a partition, or None if the group has not committed one or currently
+        has no coordinator.
+        """
         place = _partition(topic, partition)
         await self._host.sleep(0)
         found = lookup.group_and_coordinator(self._session.world, self.service, checked_text(group, "a group"))

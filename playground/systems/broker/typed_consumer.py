@@ -27,7 +27,7 @@ from playground.typed_clients import SHORTEST_FAILURE, Caller, RequestError, Req
 
 @dataclass(frozen=True)
 class TopicRecord:
-    """A record and its place in a topic. The value of a tombstone is None."""
+    """A record with its topic, partition and offset. The value of a tombstone is None."""
 
     topic: str
     partition: int
@@ -56,9 +56,10 @@ def settings_of(caller: Caller) -> BrokerClientSettings:
 
 
 class Consumer:
-    """What `cluster.broker.consumer` gives to its block. It ends with the block, when its node is killed, or when
-    another consumer begins on that node. It then raises RequestFailed. It starts at its group's committed offsets,
-    or else where `auto_offset_reset` says."""
+    """The consumer of a `cluster.broker.consumer` block. It starts at its group's committed offsets, or else according
+    to `auto_offset_reset`. It is closed when the block ends, when its node is killed, or when another consumer starts
+    on that node. Using it after that raises RequestFailed.
+    """
 
     def __init__(self, caller: Caller, subscription: commands.Consume) -> None:
         self._caller = caller
@@ -77,17 +78,23 @@ class Consumer:
 
     @property
     def assignment(self) -> list[tuple[str, int]]:
-        """The topic and number of each partition that it reads now, sorted. During a rebalance there may be none."""
+        """The currently assigned partitions, as sorted pairs of topic and partition number. It may be empty during a
+        rebalance.
+        """
         return sorted((entry.topic, entry.partition) for entry in self._positions())
 
     async def poll(self, timeout: float = 1.0, *, max_records: int | None = None) -> list[TopicRecord]:
-        """The records that have arrived. If there are none, it waits up to `timeout` seconds, and may return none."""
+        """Return the records that have arrived, waiting up to `timeout` seconds if there are none. The result may be
+        empty.
+        """
         most = None if max_records is None else checked_number(max_records, "max_records", SOME)
         await self._wait_for(1, microseconds(timeout, "timeout"))
         return self._hand_over(self._ready()[:most])
 
     async def take(self, count: int, *, within: float = 30.0) -> list[TopicRecord]:
-        """Wait for exactly `count` records. Raises TimeoutError after `within` seconds, and then takes none."""
+        """Wait for exactly `count` records, and return them. Raises TimeoutError after `within` seconds, without
+        consuming any.
+        """
         await self._wait_for(checked_number(count, "count", COUNT), microseconds(within, "within"))
         ready = self._ready()
         if len(ready) < count:

@@ -37,9 +37,10 @@ LONGEST_TRY = 4 * SECOND
 
 
 class KeeperClient(ServiceClient):
-    """`cluster.keeper`: a client of ZooKeeper. Each client node has one session, and reads from one server. A
-    refused request raises RequestFailed with ZooKeeper's reason, such as `NONODE`, `NODEEXISTS`, `BADVERSION` or
-    `NOTEMPTY`."""
+    """The client in `cluster.keeper`, for the keeper (modelled on ZooKeeper). Each client node has one session, and
+    reads from one server. A rejected request raises RequestFailed with ZooKeeper's error code, such as `NONODE`,
+    `NODEEXISTS`, `BADVERSION` or `NOTEMPTY`.
+    """
 
     kind = "keeper"
 
@@ -53,23 +54,27 @@ class KeeperClient(ServiceClient):
         return str(outcome.value)
 
     async def get(self, path: str) -> str:
-        """The data of a znode."""
+        """Return the data of a znode."""
         outcome = await self._caller.read(commands.GetData(_path(path)))
         return str(outcome.value)
 
     async def set(self, path: str, data: str, *, version: int | None = None) -> int:
-        """Replace the data of a znode if it has this version, or any. Returns its new version."""
+        """Replace the data of a znode, and return its new version. If `version` is given, the znode must have that
+        version.
+        """
         request = commands.SetData(_path(path), checked_text(data, "the data"), _version(version))
         outcome = await self._caller.request(request)
         return int(outcome.value)
 
     async def version(self, path: str) -> int:
-        """How often the data of a znode has been replaced. For a conditional `set`, read it before the data."""
+        """Return the version of a znode, which counts the updates to its data. For a conditional `set`, read the
+        version before the data.
+        """
         outcome = await self._caller.read(commands.GetStat(_path(path)))
         return version_in(outcome.value)
 
     async def delete(self, path: str, *, version: int | None = None) -> None:
-        """Delete a znode without children if it has this version, or any."""
+        """Delete a znode that has no children. If `version` is given, the znode must have that version."""
         if path == ROOT:
             raise BadInput("the root cannot be deleted")
         await self._caller.request(commands.Delete(_path(path), _version(version)))
@@ -93,8 +98,10 @@ class KeeperClient(ServiceClient):
         await self._caller.request(commands.CloseSession())
 
     async def lock(self, path: str, *, timeout: float | None = None) -> int:
-        """Wait for a lock, creating its path, and return its fencing token, which grows with each holder. Raises
-        RequestFailed after `timeout` seconds, by default 30, or with `timeout=0` as soon as it finds the lock taken."""
+        """Acquire a lock, creating its path if necessary, and return its fencing token, which increases with each
+        holder. Raises RequestFailed after `timeout` seconds (default: 30), or with `timeout=0` as soon as it finds that
+        the lock is held.
+        """
         wait = 0 if timeout is None else max(1, microseconds(timeout, "timeout"))
         is_try = timeout == 0
         await self._caught_up()
@@ -129,7 +136,9 @@ class KeeperClient(ServiceClient):
 
     @block
     async def locked(self, path: str, *, timeout: float | None = None) -> AsyncIterator[int]:
-        """Hold a lock during the block, which gets its fencing token. If the session expires, the block goes on."""
+        """Hold a lock for the duration of the block, and yield its fencing token. The block keeps running even if the
+        session expires.
+        """
         token = await self.lock(path, timeout=timeout)
         try:
             yield token

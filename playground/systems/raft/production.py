@@ -55,7 +55,7 @@ PRODUCTION = Production(
         "initial_tick_advance": Default(True, "--initial-election-tick-advance"),
         "pre_vote": Default(True, "--pre-vote"),
         "check_quorum": Default(True),
-        "reads": Default("read_index", remark="reads are linearizable unless a client asks for less"),
+        "reads": Default("read_index", remark="linearizable unless a client requests a serializable read"),
         "forward_requests": Default(True),
         "kill_resets_connections": Default(True),
         "sync_delays_heartbeats": Default(True),

@@ -52,7 +52,7 @@ PRODUCTION = Production(
         "replica_timeout": Default(0, remark="a hint is kept when the write times out"),
         "speculative_retry": Default(PERCENTILE_99, "speculative_retry=99p", "measured if there is a capacity"),
         "transfer_rate": Default(24 * 2**20, "stream_throughput_outbound=24MiB/s"),
-        "probe_interval": Default(SECOND, remark="the interval of gossip"),
+        "probe_interval": Default(SECOND, remark="the gossip interval"),
         "probe_timeout": Default(500 * MS),
         "suspicion_time": Default(
             17 * SECOND, "phi_convict_threshold=8", "8 ln 10 = 18 s of silence, of which the probes take one or two"

@@ -10,8 +10,9 @@ from playground.typed_clients import ServiceClient, checked_number, checked_text
 
 
 class RingClient(ServiceClient):
-    """`cluster.ring`: a key-value store with quorums. With vector clocks, the default, a write replaces only what
-    its client node has seen."""
+    """The client in `cluster.ring`, for a key-value store with quorum reads and writes. With vector clocks (the
+    default), a write replaces only the versions that its client node has seen.
+    """
 
     kind = "ring"
 
@@ -20,7 +21,9 @@ class RingClient(ServiceClient):
         await self._caller.request(Put(checked_text(key, "a key"), checked_value(value)), w=_quorum(w, "w"))
 
     async def get(self, key: str, *, r: int | None = None) -> Value:
-        """The value that `r` nodes have for a key; None if there is none. Raises ValueError if there are siblings."""
+        """Read a key from `r` nodes, and return its value, or None if it has none. Raises ValueError if there are
+        siblings.
+        """
         __tracebackhide__ = True
         values = await self.get_all(key, r=r)
         if len(values) > 1:
@@ -28,16 +31,18 @@ class RingClient(ServiceClient):
         return values[0] if values else None
 
     async def get_all(self, key: str, *, r: int | None = None) -> list[Value]:
-        """All values of a key: none, one, or the siblings that concurrent writes have left."""
+        """Return all values of a key: none, one, or several siblings left by concurrent writes."""
         found = await self._caller.read(Get(checked_text(key, "a key")), r=_quorum(r, "r"))
         return list(found.values)
 
     async def delete(self, key: str, *, w: int | None = None) -> None:
-        """Delete a key, and wait until `w` nodes have stored that."""
+        """Delete a key, and wait until `w` nodes have stored the deletion."""
         await self._caller.request(Delete(checked_text(key, "a key")), w=_quorum(w, "w"))
 
     async def replicas(self, key: str) -> list[str]:
-        """The nodes on which a key belongs, its owner first, whether they are up or not."""
+        """Return the nodes that should store a key (its preference list), starting with its owner, whether or not they
+        are up.
+        """
         await self._host.sleep(0)  # At time 0, the servers have yet to boot.
         state = lookup.newest(self._session.world, self.service)
         if state is None:

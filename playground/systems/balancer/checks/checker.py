@@ -27,7 +27,7 @@ WATCHED = {
     ANSWERED_ONCE: "a balancer never responds to a request twice between restarts",
     NO_SILENT_LOSS: "a balancer that stays up responds to every request that it receives, if only with an error",
     QUEUES_DRAIN: "a worker with jobs is working, and a balancer counts only the jobs that it still waits for",
-    NEWEST_POOL: "a balancer does not replace a client's pool by one that the client had sent before it",
+    NEWEST_POOL: "a balancer never replaces a client's worker pool with an older one from the same client",
     RETRIES_ROTATE: "a retry does not go to the worker that has just failed while another one is in rotation",
 }
 """The checks of this module, which the dashboard also makes."""

@@ -21,7 +21,7 @@ POOL_HOLDS = "pool-holds"
 LIMITS_HOLD = "limits-hold"
 
 GUARANTEES = {
-    TRUE_ANSWERS: "a request is reported as done only if it was done, and as failed only if every try was refused",
+    TRUE_ANSWERS: "a request is reported as done only if it was done, and as failed only if every attempt was rejected",
     POOL_HOLDS: "a confirmed pool is on the disk of every balancer, and jobs go only to its healthy workers",
     LIMITS_HOLD: "retries keep to `retries` and `retry_budget`, and queues to `queue_limit`",
 }

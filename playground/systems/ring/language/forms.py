@@ -182,7 +182,7 @@ FORMS = Forms(
             1,
             1,
             "flaps(NODE)",
-            "how often the node was suspected and then alive again, by the node that saw it most",
+            "how often the node went from suspected back to alive; the highest count among its peers",
             "flaps(n3) > 1",
             gives=NUMBER,
         ),

@@ -8,28 +8,32 @@ from playground.usercode.hosts.maelstrom.search.cluster import MOST_STEPS
 from playground.usercode.hosts.maelstrom.server import FLOOD
 from playground.usercode.hosts.program import ONE_WAY, SURPLUS
 
-ENDS = "The node ends, and the check `no-crash` fails."
+ENDS = "The node is stopped, and the check `no-crash` fails."
 
 LIMITS = (
-    Limit("all that your nodes wrote, inside a recording", size(transcript.MOST)),
-    Limit("processor time of one turn of your class", f"{LONG_COMPUTATION} s", ENDS),
-    Limit("what your class prints in one turn", size(OUTPUT), ENDS),
-    Limit("memory of all servers of your class together", size(MEMORY), ENDS),
-    Limit("processor time of your Python program between two waits", f"{LONG_COMPUTATION} s", ENDS),
-    Limit("what your Python program prints to one stream in a simulated second", size(OUTPUT), ENDS),
+    Limit("the output of your nodes that a recording stores", size(transcript.MOST)),
+    Limit("CPU time for your node class to handle one event", f"{LONG_COMPUTATION} s", ENDS),
+    Limit("output of your node class while it handles one event", size(OUTPUT), ENDS),
+    Limit("total memory of all servers that run your node class", size(MEMORY), ENDS),
+    Limit("CPU time that your Python program uses without blocking", f"{LONG_COMPUTATION} s", ENDS),
+    Limit("output of your Python program to one stream per simulated second", size(OUTPUT), ENDS),
     Limit("memory of each Python program, on Linux", size(MEMORY), ENDS),
     Limit("memory of each program in real time, on Linux", size(program.MORE_MEMORY * MEMORY), ENDS),
     Limit(
-        "messages of one server in a simulated second", f"{FLOOD:,}", "The node ends, and the check `protocol` fails."
+        "messages sent by one server per simulated second", f"{FLOOD:,}", "The node is stopped, and `protocol` fails."
     ),
-    Limit("relays of one message on one link, in a broadcast, set or counter", f"{MOST_RELAYS}", "`protocol` fails."),
-    Limit("messages that a plain program passes on in a simulated second, beyond those it gets", f"{SURPLUS:,}", ENDS),
-    Limit("the same if their receivers send next to nothing back", f"{ONE_WAY * SURPLUS:,}", ENDS),
-    Limit("steps of one run of the schedule search", f"{MOST_STEPS:,}", "The search goes on with the next run."),
-    Limit("the output of one turn of your program", size(program.MOST_BYTES), ENDS),
-    Limit("processor time of a node in the sandbox", f"{confinement.SECONDS} s", ENDS),
-    Limit("processor time of one turn in the sandbox", f"{supervision.TURN:g} s", ENDS),
+    Limit(
+        "relays of one message on one link, in a broadcast, set or counter workload",
+        f"{MOST_RELAYS}",
+        "`protocol` fails.",
+    ),
+    Limit("messages that a plain program relays per simulated second, beyond those it receives", f"{SURPLUS:,}", ENDS),
+    Limit("such relayed messages, if their receivers send almost nothing back", f"{ONE_WAY * SURPLUS:,}", ENDS),
+    Limit("steps of one run of the schedule search", f"{MOST_STEPS:,}", "The search continues with the next run."),
+    Limit("output of your program while it handles one event", size(program.MOST_BYTES), ENDS),
+    Limit("CPU time of a node in the sandbox", f"{confinement.SECONDS} s", ENDS),
+    Limit("CPU time to handle one event in the sandbox", f"{supervision.TURN:g} s", ENDS),
     Limit("memory of a node in the sandbox", size(confinement.MEMORY), ENDS),
-    Limit("real time of one turn in the sandbox", f"{sandbox.TURN_TIMEOUT:g} s", ENDS),
+    Limit("real time to handle one event in the sandbox", f"{sandbox.TURN_TIMEOUT:g} s", ENDS),
     Limit("real time of one part of a lab", f"{sandbox.ALLOWANCE:g} s", "The remaining tests of the part fail."),
 )

@@ -25,57 +25,82 @@ class MaelstromSettings(Record, frozen=True):
     """A performance goal of 0 is none."""
 
     workload: Workload = "echo"
-    """What the clients ask for. With `own`, the class or the lab says it."""
+    """The Maelstrom workload, which determines the requests that clients send. With `own`, your node class or the lab
+    declares the request types.
+    """
     consistency: str = "strict-serializable"
-    """The consistency model of transactions, such as `read-committed`. Several are joined by `+`."""
+    """The consistency model that transactions are checked against, such as `read-committed`. Join several models with
+    `+`.
+    """
     topology: Literal["grid", "line", "total", "tree2", "tree3", "tree4"] = "grid"
-    """The neighbours that `broadcast` suggests to each server."""
+    """The network topology that the `broadcast` workload suggests to the servers in its `topology` message."""
     shared_services: bool = True
-    """Whether servers may use `lin-kv`, `seq-kv`, `lww-kv` and `lin-tso`."""
+    """Whether servers may use Maelstrom's shared services: `lin-kv`, `seq-kv`, `lww-kv` and `lin-tso`."""
     init: str = "{}"
-    """A JSON object with further fields for the message `init`."""
+    """A JSON object with additional fields for the `init` message that each server receives at startup."""
     availability: float = 0.0
     """The percentage of requests that must succeed."""
     messages_per_operation: float = 0.0
-    """A goal: the most messages between servers and services for each request of a client."""
+    """Performance target: the maximum number of messages among servers and shared services per client request, on
+    average. 0 means no target.
+    """
     median_latency: Microseconds = 0
-    """A goal: the median time of a request; in `broadcast` and `g-set`, the time until all reads have a value."""
+    """Performance target: the highest acceptable median request latency. In the `broadcast` and `g-set` workloads,
+    latency is the time until a value appears in every read. 0 means no target.
+    """
     max_latency: Microseconds = 0
-    """A goal: the longest such time."""
+    """Performance target: the highest acceptable latency of any request, measured as for `median_latency`. 0 means no
+    target.
+    """
     disk_bytes: int = 0
-    """A goal: the most bytes of JSON on a server's disk at the end."""
+    """Performance target: the maximum bytes of JSON on a server's disk at the end of the run. 0 means no target."""
     duplicates: Literal["", "never", "possible"] = ""
-    """Whether a link that duplicates packets delivers a client's request twice, or a request to a shared service. Empty
-    means `never` in a scenario, and `possible` in a lesson or a recording."""
+    """Whether packet duplication can deliver a client request, or a request to a shared service, twice. An empty value
+    means `never` in a scenario, and `possible` in a lesson or a recording.
+    """
     recovery: Microseconds = 0
-    """How long the healed cluster is left alone before its final reads. With 0, they are repeated until right."""
+    """How long to wait after all faults are healed before the final reads. With 0, the final reads are retried until
+    they return the expected data.
+    """
     lasting: Microseconds = 0
-    """How long your own servers must keep serving every type of request once they have recovered, or twice their
-    longest timer if that is more. With 0, one response is enough."""
+    """How long your own servers must keep serving every type of request after they have recovered from the faults. It
+    is extended to twice their longest timer (counted as at most 60 s) if that is longer. With 0, or if `recovery` is
+    set, one response is enough.
+    """
     max_txn_length: int = 4
-    """The most reads and writes of a transaction."""
+    """The maximum number of reads and writes in one transaction."""
     key_life: Microseconds = 0
-    """After this time, transactions and logs leave one key for a new one. With 0, that is 2 s for transactions, and
-    never for logs."""
+    """How often the transaction and `kafka` workloads retire a key and start using a new one. 0 means every 2 s for
+    transactions, and never for `kafka`.
+    """
     max_writes_per_key: int = 0
-    """After this many writes, transactions and logs leave a key for a new one. Unless 0, it overrides `key_life`."""
+    """The number of writes after which the transaction and `kafka` workloads retire a key and start using a new one.
+    Unless it is 0, it overrides `key_life`.
+    """
     node: str = ""
-    """Set by `--node`: the file or command of the servers. No scenario or recording can start it by itself."""
+    """The file or command that implements the servers. Set by `--node`; a scenario or a recording cannot start this
+    code without that option.
+    """
     mode: Mode = "class"
-    """Set by `--node`, `--lockstep` and `--real-time`: how that code runs."""
+    """How the code in `node` is run. Set by `--node`, `--lockstep` and `--real-time`."""
     transcript: str = ""
-    """Set in recordings: everything that the code wrote, so that a replay does not need it."""
+    """All output of the servers' code, so that a run can be replayed without that code. Set in recordings."""
     attributes: bool = False
-    """Whether a recording has the attributes of a class after every turn."""
+    """Whether a recording includes the attributes of your node class after each event that it handles."""
     lab: str = ""
-    """Set for a test of a lab that has a `rules.py`: the folder of the test. The rules run only with `--node`."""
+    """The directory of the lab test that is being run. Set if the lab has a `rules.py`, whose rules are checked only
+    with `--node`.
+    """
     declared: str = ""
-    """Set by `--node`: the names of the rules and the types of request that the class or the lab has declared."""
+    """The rule names and request types that your node class or the lab declares. Set by `--node`."""
     waits_for_lock: bool = False
-    """Whether a client goes on waiting for its `acquire` at the end of a run. Otherwise it gives up with a `release`,
-    which may end a deadlock."""
+    """Whether a client keeps waiting for a pending `acquire` at the end of a run. If off, it cancels the request by
+    sending `release`, which may break a deadlock.
+    """
     latency_to_itself: Microseconds = 0
-    """The longest that a server's message to itself takes; a later one may overtake it. With 0, it arrives at once."""
+    """The maximum latency of a message that a server sends to itself. Such messages may be reordered. With 0, they
+    arrive immediately.
+    """
 
 
 class MaelstromClientSettings(Record, frozen=True):
@@ -84,10 +109,14 @@ class MaelstromClientSettings(Record, frozen=True):
     timeout: Microseconds = 5_000_000
     """How long a client waits for a reply."""
     find_leader: bool = False
-    """Stay with a server that responds, and after the error 11 try the next one. It overrides `server`."""
+    """Keep using a server as long as it responds, and retry at the next one after error 11 (temporarily unavailable).
+    Overrides `server`.
+    """
     server: Literal["", "own", "any"] = ""
-    """With `own`, the first client always asks the first server, the second the second, and so on. With `any`, each
-    request goes to a random server. Empty means `own` in a scenario, and `any` in a lesson or a recording."""
+    """The server that receives a client's requests. With `own`, the first client always uses the first server, the
+    second client the second server, and so on. With `any`, each request goes to a random server. An empty value means
+    `own` in a scenario, and `any` in a lesson or a recording.
+    """
 
 
 RANGES: Ranges = {

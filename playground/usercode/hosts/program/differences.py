@@ -22,7 +22,7 @@ REPEATABLE = "A run must be the same on every computer."
 
 DIFFERENCES = (
     Difference(
-        "Threads do not switch in the middle of a computation. A loop of a plain program that only spins on a "
+        "Threads do not switch in the middle of a computation. In a plain program, a loop that busy-waits on a "
         "variable is made to sleep.",
         "CPython switches threads on a real timer, which a seed cannot reproduce.",
         cpython="test_can_interrupt_tight_loops",
@@ -32,7 +32,7 @@ DIFFERENCES = (
     Difference("`os.stat` reports the run's start time for real files and directories.", REPEATABLE),
     Difference(
         "Permissions are kept but not enforced, as for root. The umask is 022, `chown` does nothing, and a file has "
-        "one time and one link.",
+        "a single timestamp and one hard link.",
         "A node has one user.",
     ),
     Difference(
@@ -47,8 +47,8 @@ DIFFERENCES = (
     ),
     Difference(
         "Only these socket options have an effect: `SO_REUSEADDR`, `SO_REUSEPORT`, `SO_RCVTIMEO`, `SO_SNDTIMEO`, "
-        "`SO_LINGER` of 0 s, `IPV6_V6ONLY`, and those of the keep-alive. Of sockets that share a port, the newest gets "
-        "everything.",
+        "`SO_LINGER` of 0 s, `IPV6_V6ONLY`, and the keep-alive options. If sockets share a port, the newest gets "
+        "all the traffic.",
         "There is no congestion control or multicast, and buffers have fixed sizes.",
         cpython="test_abort_clients",
     ),
@@ -59,7 +59,7 @@ DIFFERENCES = (
         cpython="testRecvmsgTrunc|testSendmsg.*Cmsg|SendRecvFdsTests",
     ),
     Difference(
-        "Between two programs, more than 1,400 bytes arrive in several pieces, even at `localhost`.",
+        "A write of more than 1,400 bytes to another program arrives in several pieces, even on `localhost`.",
         "Each program has a node of its own.",
     ),
     Difference(
@@ -75,7 +75,7 @@ DIFFERENCES = (
     ),
     Difference(
         "`EPOLLET` is ignored, `epoll` accepts files, and `select` and `poll` wake when a descriptor is closed.",
-        "Programs must already cope with events that they do not need.",
+        "Programs must already tolerate spurious events.",
         ("edge_triggered",),
         "test_register_file",
     ),

@@ -51,38 +51,51 @@ class ServerSettings(PromiseSettings, frozen=True):
     """The programs of the servers, and what holds for all programs of the service."""
 
     program: str = ""
-    """A script, a command such as `celery`, `-m` and a module, or `script.py::function`, with its arguments."""
+    """The command line that the servers run: a script, a command such as `celery`, `-m MODULE` or
+    `script.py::function`, followed by its arguments.
+    """
     on: tuple[str, ...] = ()
-    """Servers that run another program, as in `n2: backup.py --quiet`."""
+    """Command lines for servers that run something other than `program`, as in `n2: backup.py --quiet`."""
     env: tuple[str, ...] = ()
     """Environment variables, as in `GROUP=billing`. A name alone takes its value from your environment."""
     hosts: tuple[str, ...] = ()
-    """Further names of nodes, as in `db.internal: n2`."""
+    """Additional host names for nodes, as in `db.internal: n2`."""
     path: str = ""
-    """The folder in which `-m` looks first; by default that of the scenario."""
+    """The directory that is searched first for a `-m` module (default: the scenario's directory)."""
     start: Microseconds = 0
-    """No program starts before this time of the run, so that the cluster can get ready."""
+    """The simulated time before which no program starts, so that the cluster has time to become ready."""
     restart: Microseconds = 0
-    """If this is set, a program that has failed is started again after this time, as by a supervisor."""
+    """The delay after which a failed program is restarted, as by a process supervisor. With 0, it is not restarted."""
     shuffle_tasks: bool = False
-    """Whether the seed decides the order of asyncio's ready tasks."""
+    """Run asyncio's ready tasks in a random order, which is determined by the seed."""
     real_connections: bool = False
-    """Whether a kill resets a node's connections, a power loss leaves them half open, and TCP's keep-alive works."""
+    """Model TCP connection failures: a kill resets the node's connections, a power loss leaves them half-open, and TCP
+    keep-alive works.
+    """
     compute_limit: Microseconds = COMPUTE_LIMIT
-    """The real processor time for which a program may run without waiting. A long computation gets 30 s unless you
-    lower this."""
+    """The real CPU time that a program may use without blocking. A long computation is allowed 30 s, unless you set
+    this below its default.
+    """
     one_host: bool = False
-    """Whether the programs reach each other at `localhost`, as if they were started in terminals of one computer."""
+    """Whether the programs can reach each other at `localhost`, as if they all ran on one machine."""
     in_turn: tuple[str, ...] = ()
-    """With `one_host`: nodes whose programs each start when the one before listens, or 5 s later at most."""
+    """With `one_host`, the nodes whose programs start in sequence. Each starts when the previous one is listening, or
+    after at most 5 s.
+    """
     typed: tuple[str, ...] = ()
-    """Lines that are typed again and again at a node's prompt, as in `n1: set {key} {value}`."""
+    """Lines that are repeatedly sent to the standard input of a node's program when it prompts for input, as in `n1:
+    set {key} {value}`.
+    """
     writers: tuple[str, ...] = ()
-    """Clients whose programs are run again and again, with a new `{key}` and `{value}`, and may fail."""
+    """Client nodes whose programs are run repeatedly to send writes, each time with a new `{key}` and `{value}`. These
+    programs are allowed to fail.
+    """
     typing_start: Microseconds = 0
-    """Before this time of the run, only a program that has not used the network gets lines typed."""
+    """The simulated time at which input to a program's prompt starts. Before then, a program receives only the lines of
+    its input file, and only while it has not used the network.
+    """
     write_gap: Microseconds = 200_000
-    """The pause before each line that is typed, and between two runs of a writer."""
+    """The delay before each line of input to a program's prompt, and between two runs of a program in `writers`."""
 
     def line(self, node: str) -> StartLine:
         """The command line of this node; empty if it runs nothing."""
@@ -97,15 +110,15 @@ class ClientSettings(Record, frozen=True):
     """The program of a client."""
 
     program: str = ""
-    """Its command line, written as for a server."""
+    """The command line that the client runs, in the same format as the servers' `program`."""
     timeout: Microseconds = 2_000_000
     """After this time a request is cancelled, and its outcome is unknown."""
     env: tuple[str, ...] = ()
     """Environment variables, in addition to those of the service."""
     path: str = ""
-    """The folder in which `-m` looks first; by default that of the scenario."""
+    """The directory that is searched first for a `-m` module (default: the scenario's directory)."""
     start: Microseconds = 0
-    """It starts this much later than the service's `start`."""
+    """How long after the service's `start` time the client's program starts."""
 
 
 RANGES = {

@@ -13,13 +13,13 @@ GUARANTEES = {
     "no-crash": "no program, and no thread or task of its own, ends with an exception or an exit code other than 0",
     "linearizable": "the results of the clients' functions could all have come from a single copy of the data",
     "always": "every `always` and every rule holds, and no line matches a pattern in `never`",
-    "eventually": "every `eventually` comes true, every such pattern is printed, and the programs in `ends` end",
+    "eventually": "every `eventually` condition and output pattern is satisfied, and the programs in `ends` exit",
     "progress": "each progress signal keeps recurring, as long as at most a minority of the servers is down",
     "at-least-once": "every acknowledged record is processed",
     "at-most-once": "with `exactly_once`, no record is processed twice",
     "in-order": "with `in_order`, the records of a key are first processed in the order of their acknowledgement",
     "one-holder": "a lock has one holder at a time, or its holders have different fencing tokens",
-    "one-leader": "no two programs lead the same term, by their variables or by what they print",
+    "one-leader": "no two programs lead the same term, according to their variables or their output",
 }
 NAMES = tuple(GUARANTEES)[2:]
 """The checks of the promises. The first two have checkers of their own."""

@@ -22,56 +22,82 @@ class PromiseSettings(Record, frozen=True, kw_only=True):
     """
 
     acknowledged: str = ""
-    """The pattern of a line that says that a record was accepted."""
+    """Output pattern (a regular expression) that indicates a record was acknowledged and must therefore be
+    processed.
+    """
     input: tuple[str, ...] = ()
-    """Topics. The records that the scenario itself produces to them count as acknowledged."""
+    """Input topics. Records that the scenario itself produces to these topics count as acknowledged."""
     processed: str = ""
-    """The pattern of a line that says that the work for a record is done."""
+    """Output pattern that indicates a record has been processed."""
     exactly_once: bool = False
-    """No record may be processed twice."""
+    """Require that no record is processed more than once."""
     in_order: bool = False
-    """The records of a key must be processed in the order in which they were acknowledged."""
+    """Require that records with the same key are processed in the order in which they were acknowledged."""
     acquired: str = ""
-    """The pattern of a line that says that the program holds a lock."""
+    """Output pattern that indicates the program has acquired a lock. Requires `released`."""
     released: str = ""
-    """The pattern of a line that says that it no longer does."""
+    """Output pattern that indicates the program has released a lock. Requires `acquired`."""
     leader: str = ""
-    """The pattern of a line that says that the program leads a term: its group `term`, or else its first group."""
+    """Output pattern that indicates the program is the leader for a term. The capture group `term`, or else the first
+    group, must match the term.
+    """
     never: tuple[str, ...] = ()
-    """Patterns that no line may match."""
+    """Output patterns that must never appear."""
     eventually: tuple[str, ...] = ()
-    """Patterns that some line of each run must match."""
+    """Output patterns that must appear in every run."""
     sometimes: tuple[str, ...] = ()
-    """Patterns that some line of some run must match."""
+    """Output patterns that must appear in at least one run."""
     progress: tuple[str, ...] = ()
-    """Patterns that must match again and again."""
+    """Output patterns that must keep appearing, to show that the programs are making progress."""
     ends: tuple[str, ...] = ()
-    """The nodes whose programs must come to their end."""
+    """The nodes whose programs must run to completion."""
     run_time: Microseconds = 0
-    """How long those take without faults. They get this time in addition to `patience`."""
+    """How long the programs in `ends` take to finish without faults. They are allowed this time in addition to
+    `patience`.
+    """
     lasting: Microseconds = 0
-    """For how long progress must go on after it has returned. It then includes responses to clients, and `patience`
-    follows the programs' own timeouts too."""
+    """How long the programs must keep making progress after they have recovered from the faults. Unless it is 0,
+    successful client requests must keep recurring too, and the default `patience` is at least this long and takes the
+    programs' own timeouts into account.
+    """
     long_every: int = 1
-    """Only one seed in so many, counted from 1, has the quiet ending of `lasting`, and the long faults of `peers`."""
+    """With a value of N, only every Nth seed (1, N + 1, ...) gets a long run, which has the fault-free final period of
+    `lasting` and the long faults of the `peers` profile.
+    """
     talking: Literal["", "some", "all"] = ""
-    """Which of the programs that never end must keep talking, to another program or to a server."""
+    """Require that at least one (`some`) or each (`all`) of the programs that are not in `ends` keeps sending messages
+    to another program or to a server.
+    """
     patience: Microseconds = 0
-    """How long programs may take to recover. By default a little more than the longest timeout of their clients."""
+    """How long the programs may take to recover after the last fault. With 0, it is slightly more than the longest
+    timeout of their client libraries.
+    """
     variables: str = ""
-    """Where the servers' variables are, as `--variables` takes it. `auto` looks for them, and `none` does not."""
+    """The class, module or global dict that holds a server's state, in the format of `--variables`. `auto` detects it,
+    and `none` disables inspection.
+    """
     consensus: bool = False
-    """Whether Raft's leaders and votes are checked on those variables."""
+    """Check Raft's safety rules for leaders and votes against the server state that `variables` locates."""
     commit_index: Counting = ""
-    """With `consensus`, logs are checked too: it is the last committed `position` in the list, or a `length`."""
+    """How the servers represent their commit index: as the `position` of the last committed entry in the log's list, or
+    as the `length` of the committed prefix. If it is set, `consensus` also checks the logs.
+    """
     rules: str = ""
-    """A Python file with `@always` rules about the variables. Quote it as in a shell if its path has spaces."""
+    """A Python file of `@always` rules to check against the servers' variables. Use shell quoting if the path contains
+    spaces.
+    """
     applied: str = ""
-    """The pattern of a line that says what was applied: its groups `index` and `value`, or else its first two."""
+    """Output pattern that indicates a log entry has been applied. The capture groups `index` and `value`, or else the
+    first two groups, must match the entry's index and value.
+    """
     guessed: tuple[Literal["acknowledged", "processed", "leader"], ...] = ()
-    """The patterns that `playground test` has guessed. An error matches none of them, and a warning only `leader`."""
+    """The pattern settings that `playground test` has auto-detected. Error lines do not count as matches for these
+    patterns, and warning lines count only for `leader`.
+    """
     harmless: tuple[str, ...] = ()
-    """Names that do not make a line an error, such as the topic `failed-payments`."""
+    """Names to ignore when deciding whether an output line reports an error, such as a topic called
+    `failed-payments`.
+    """
     output_files: tuple[str, ...] = ()
     """Glob patterns of the files in which processed records must survive. Setting them enables `durable-output`."""
     log_files: tuple[str, ...] = ()
