@@ -165,7 +165,9 @@ def test_the_newest_allowed_versions_run_the_readme_and_every_extra(source: Path
     packages = f"'{source}[{','.join(uses)}]' pytest pytest-trio kafka-python"
     run(f"uv pip install --python {programs}/python --upgrade {packages}", elsewhere)
     shutil.copytree(USES, elsewhere, dirs_exist_ok=True)
-    manual.write_files(manual.files(README) | {"test_outage.py": manual.files(PYTEST_GUIDE)["test_outage.py"]}, elsewhere)
+    manual.write_files(
+        manual.files(README) | {"test_outage.py": manual.files(PYTEST_GUIDE)["test_outage.py"]}, elsewhere
+    )
 
     path = f"{programs}{os.pathsep}{os.environ['PATH']}"
     assert "✓ outage.chaos" in run("playground run outage.chaos", elsewhere, PATH=path)
