@@ -7,5 +7,5 @@ screen. The labs are in `playground.labs`.
 
 # mypy: implicit-reexport
 lazy from . import lessons, practice, walkthroughs
-lazy from .first_steps import FIRST_STEPS, SECOND_HOUR, UNLISTED, WHOLE_COURSE
+lazy from .first_steps import FIRST_STEPS, SECOND_HOUR, SECTIONS, UNLISTED, WHOLE_COURSE
 lazy from .topics import WORD, Document, TopicIndex, keywords

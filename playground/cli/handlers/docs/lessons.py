@@ -1,7 +1,7 @@
 """Lists the lessons of the built-in course for the manual. On the website, `docs/hooks.py` replaces this list."""
 
 from playground.cli.handlers.docs.command_line import Table
-from playground.teaching.first_steps import SECTIONS
+from playground.teaching import SECTIONS
 from playground.teaching.lessons import ENGLISH, Course, Phrases
 
 
