@@ -278,10 +278,10 @@ class GroupBacklog:
         self._active.add(turn.node)
         if type(turn.event) is Asked:
             self._held_back.note_command(turn.node, turn.event)
-        self._delays.observe(turn)
         if turn.node in self._batches:
             self._follow_batch(turn)
         if now < self._next_sample and Answer not in map(type, turn.effects):
+            self._delays.observe(turn)
             return
         self._next_sample = now + SAMPLE
 
@@ -290,6 +290,8 @@ class GroupBacklog:
         self._active.clear()
         for name, client in consumers.items():
             self._note_subscriptions(name, client)
+        # After a head start, the first turn that is observed can send a record to groups that have long subscribed.
+        self._delays.observe(turn)
 
         if turn.node in consumers and type(turn.event) is Asked and type(turn.event.command) is Seek:
             self._note_seek(turn.node, consumers[turn.node], turn.event.command, now)

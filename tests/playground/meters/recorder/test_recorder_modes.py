@@ -45,7 +45,7 @@ def watched(recording):
     return recorder
 
 
-@pytest.mark.parametrize("seed", cases(slow=[3, 9], long=range(10, 30)))
+@pytest.mark.parametrize("seed", cases(slow=[3, 9, 16], long=[*range(10, 16), *range(17, 30)]))
 def test_both_modes_record_the_same_faults_requests_incidents_and_metrics(seed):
     run = Run.of(scenario_of(drawn_script(seed, is_production=seed % 7 == 2)))
     while (at := run.script.next_at()) is not None:
