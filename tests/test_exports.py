@@ -13,8 +13,8 @@ from pathlib import Path
 
 import playground
 from cluster_playground import pytest_plugin
-from playground.cli.main import STOPPED, _main
-from playground.io.errors import BUG
+from playground.cli.main import _main
+from playground.io.errors import BUG, EXIT_INTERRUPTED
 from playground.model.catalogue import BUILT_IN, GROUP
 from playground.system_api.registry import system_of
 from tui.config import Config, from_environment
@@ -54,7 +54,7 @@ def test_the_documented_variables_are_read():
 
 def test_the_exit_codes_keep_their_meaning():
     """The tests of commands cover 0, 1 and 3. The screen's tests send the signals that give 129 and 143."""
-    assert (_main(["run", "no-such-scenario"]), BUG, STOPPED) == (2, 70, 130)
+    assert (_main(["run", "no-such-scenario"]), BUG, EXIT_INTERRUPTED) == (2, 70, 130)
 
 
 # ---------------------------------------------------------------- the exports of `playground`

@@ -31,8 +31,9 @@ class BrokerSettings(Record, frozen=True):
     cleanup_policy: Literal["delete", "compact", "compact,delete"] = "delete"
     """`delete` drops old segments, `compact` keeps the last record of each key, `compact,delete` does both."""
     retention_time: Microseconds = 604_800_000_000
-    """Delete a segment when its newest record is older than this; 0 means no limit. (Kafka's seven days, not divided by
-    ten.)"""
+    """Delete a segment when its newest record is older than this; 0 means no limit. The default is Kafka's seven
+    days.
+    """
     retention_bytes: int = 0
     """Delete the oldest segments while the log is larger than this; 0 means no limit."""
     segment_bytes: int = 65_536

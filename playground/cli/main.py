@@ -59,6 +59,7 @@ from playground.cli.node_options import NODE_SECTION, node_options
 from playground.io import (
     BUG,
     DEBUG,
+    EXIT_INTERRUPTED,
     MOST_JOBS,
     BadInput,
     Recoverable,
@@ -73,9 +74,6 @@ from playground.io import (
     visible,
     without_collector,
 )
-
-STOPPED = 130
-"""The exit code after Ctrl-C."""
 
 _INVALID_INPUT = 2
 """The exit code for invalid input and for operating system errors."""
@@ -678,7 +676,7 @@ def _main(arguments: list[str]) -> int:
         with outlets():  # This wraps the standard streams. A full disk raises OSError.
             return _run(arguments)
     except KeyboardInterrupt:  # Ctrl-C can also arrive while `_run` is formatting an error.
-        return STOPPED
+        return EXIT_INTERRUPTED
     except OSError as error:
         return _report_errors(f"standard output: {error.strerror or error}")
 
@@ -690,7 +688,7 @@ def _run(arguments: list[str]) -> int:
     except (BadInput, click.ClickException) as error:
         return _report_errors(*_describe_bad_input(error, arguments))
     except KeyboardInterrupt, click.Abort:
-        return STOPPED
+        return EXIT_INTERRUPTED
     except OSError as error:
         default_source = "standard output" if error.errno in STREAM_ERRNOS else "operating system error"
         source = error.filename or default_source

@@ -41,6 +41,7 @@ lazy from .errors import (
     ANOTHER_RUN,
     BUG,
     DEBUG,
+    EXIT_INTERRUPTED,
     LONGEST,
     BadInput,
     NothingFails,

@@ -16,6 +16,9 @@ ANOTHER_RUN = 3
 BUG = 70
 """The exit code after a bug of the playground."""
 
+EXIT_INTERRUPTED = 130
+"""The exit code after Ctrl-C. As in a shell, it is 128 plus the number of SIGINT."""
+
 DEBUG = "PLAYGROUND_DEBUG"
 """The environment variable that adds a traceback to the report of a bug."""
 

@@ -13,14 +13,14 @@ from msgspec.structs import replace
 from algorithms.machine import counted
 from playground.checks import EXIT_CODES, INVARIANTS, Outcome, decide
 from playground.cli.handlers.many_runs import INTERRUPTED, follow, hired, local_jobs, read_seeds
-from playground.cli.handlers.run_options import EXIT_INTERRUPTED, Options
+from playground.cli.handlers.run_options import Options
 from playground.cli.handlers.sweep_files import as_case
 from playground.config import as_options, cluster_line, format_for_title, short_timeouts
 from playground.experiments import Experiment, Variant
 from playground.experiments.compare import ComparisonTable, Subject, build_comparison_document
 from playground.experiments.sweeps import SeedResult, SweepProgress, can_preview, untouched_services, without_services
 from playground.export import as_json
-from playground.io import BUG, COMPARED_SEEDS, BadInput, Output, as_argument, say, say_json, tell
+from playground.io import BUG, COMPARED_SEEDS, EXIT_INTERRUPTED, BadInput, Output, as_argument, say, say_json, tell
 from playground.model import Expect, ExpectFor, WaitUntil
 from playground.record import lasting_harm_in
 from playground.report import MARKS, Suite, annotate, as_junit_xml

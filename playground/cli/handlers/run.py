@@ -30,7 +30,6 @@ from playground.cli.event_options import FILE
 from playground.cli.handlers.loading import load_argument
 from playground.cli.handlers.run_files import history_of, saved_after_an_error
 from playground.cli.handlers.run_options import (
-    EXIT_INTERRUPTED,
     Options,
     output_files,
     reject_conflicting_options,
@@ -42,6 +41,7 @@ from playground.cluster import debugging_on_a_terminal, save
 from playground.config import OPTIONS, as_options, node_of, set_lines, values_by_key
 from playground.io import (
     BUG,
+    EXIT_INTERRUPTED,
     BadInput,
     Output,
     as_argument,

@@ -15,9 +15,6 @@ from playground.cli.event_options import FILE, EventOptions
 from playground.io import BadInput, Output, outputs
 from playground.scripts.files import Scenario
 
-EXIT_INTERRUPTED = 130
-"""The exit code after Ctrl-C. As in a shell, it is 128 plus the number of SIGINT."""
-
 
 class Options(msgspec.Struct, frozen=True):
     """The options of `playground run` that apply to each scenario.

@@ -18,7 +18,18 @@ from playground.debugger import checked, expectations_of, violation
 from playground.debugger.sharing import accepting, as_scenario, header_of, named, tidied
 from playground.experiments import can_search, shrinking
 from playground.experiments.shrinking import REQUESTS, Player, Shrinker, fewest_lines, first_failed_line
-from playground.io import BadInput, NothingFails, Output, as_argument, cores, interrupts_noted, say_file, tell, visible
+from playground.io import (
+    EXIT_INTERRUPTED,
+    BadInput,
+    NothingFails,
+    Output,
+    as_argument,
+    cores,
+    interrupts_noted,
+    say_file,
+    tell,
+    visible,
+)
 from playground.language import write_step
 from playground.record import STEPS
 from playground.runner import Run, reports_loss
@@ -131,7 +142,7 @@ def shrink_run(
         with interrupts_noted() as interrupted:
             tried = _shrink(shrinker, lambda: 1 if interrupted() else (time.monotonic() - began) / seconds, tell)
             _write(shrinker, _describe_seeds(tried), output, plant)
-            return 130 if interrupted() else 0
+            return EXIT_INTERRUPTED if interrupted() else 0
 
 
 def _describe_seeds(tried: list[bool]) -> str:
@@ -166,7 +177,7 @@ def _shrink_script(run: Recording | Scenario, end: float, output: Output | None)
             say_file(text.rstrip())
         else:
             output.write(text.encode())
-        return 130 if interrupted() else 0
+        return EXIT_INTERRUPTED if interrupted() else 0
 
 
 def _write(shrinker: Shrinker, seeds: str, output: Output | None, plant: str | None) -> None:

@@ -10,7 +10,7 @@ from playground.checks import Evidence, decide
 from playground.cli.habits import read_seconds
 from playground.cli.handlers.many_runs import INTERRUPTED, follow, hired, local_jobs, read_seeds
 from playground.cli.handlers.sweep_files import Files, as_case
-from playground.config import NodeOptions, imitated_products, node_options
+from playground.config import NodeOptions, imitated_products, node_options, values_by_key
 from playground.experiments import can_search, refuse_empty
 from playground.experiments.sweeps import (
     BROKEN_OFF,
@@ -28,6 +28,7 @@ from playground.experiments.sweeps import (
 )
 from playground.io import (
     BUG,
+    EXIT_INTERRUPTED,
     WHOLE,
     BadInput,
     Workers,
@@ -36,7 +37,7 @@ from playground.io import (
 )
 from playground.report import annotate
 from playground.runner import refuse_unknown_checks
-from playground.scripts.files import Scenario, announce_cost, edited, first_design, load
+from playground.scripts.files import FAULT, Scenario, announce_cost, edited, first_design, load
 from playground.usercode.testing import Experiment, Limits, prepare_scenario
 
 USUAL_SEEDS = 100
@@ -134,6 +135,8 @@ def _prepared(
 ) -> tuple[list[Experiment], list[Scenario]]:
     """What each name stands for, and its scenario with the settings. Raises BadInput."""
     experiments = [prepare_scenario(name, options.profile, options.settings) for name in dict.fromkeys(names)]
+    for experiment in experiments:
+        _reject_excerpt_without_faults(experiment.scenario, options.settings)
     for sentence in (sentence for experiment in experiments for sentence in experiment.opening):
         speak(sentence)
     scenarios = [edited(experiment.scenario, options.settings) for experiment in experiments]
@@ -143,6 +146,15 @@ def _prepared(
             speak(f"Sweeping only one configuration: {scenario.title} (use --set to choose another)")
             scenarios[place] = edited(scenario, first_design(scenario.source.alternatives))
     return experiments, scenarios
+
+
+def _reject_excerpt_without_faults(scenario: Scenario, settings: Sequence[str]) -> None:
+    """Raise BadInput for a real cluster that gets no fault, since every seed would pass whatever its layout."""
+    if scenario.is_excerpt and scenario.chaos is None and FAULT not in values_by_key(settings):
+        raise BadInput(
+            f'{scenario.name} describes a cluster, but has no faults; use "playground run {scenario.typed}" to check '
+            f"every single failure, or add --profile or --set '{FAULT}=kill NODE'"
+        )
 
 
 def _searched(experiment: Experiment, options: Options, limit: float, files: Files) -> tuple[Scenario | None, Evidence]:
@@ -167,7 +179,7 @@ def _searched(experiment: Experiment, options: Options, limit: float, files: Fil
 
 def _exit_code(summary: Summary, outcomes: Iterable[Outcomes]) -> int:
     if summary.state == INTERRUPTED:
-        return 130
+        return EXIT_INTERRUPTED
     if any(total.errors for total in summary.totals):
         return BUG
     verdicts = [scenario.decision.verdict for scenario in outcomes]

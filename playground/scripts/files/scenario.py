@@ -223,6 +223,8 @@ class Scenario(Record, frozen=True):
     """The text of its chaos script, from whose comments the dashboard loads notes; empty for any other scenario."""
     is_from_python: bool = False
     """Whether the scenario came from a pytest marker or from `open_cluster`, so that advice must name arguments."""
+    is_excerpt: bool = False
+    """Whether the scenario is an excerpt of a real cluster. Its steps only set up that cluster's state."""
 
     @property
     def syntax(self) -> Syntax:
@@ -478,7 +480,7 @@ def _read_kafka_output(source: str, path: str) -> Scenario:
     """Return an excerpt of the described cluster. Its steps only set up that state, so they have no line numbers."""
     where = visible(path)
     scenario = script_scenario(script_of_output(source, where), visible(Path(path).name), f"the script for {where}")
-    return replace(scenario, lines=tuple(Line(0, line.step) for line in scenario.lines))
+    return replace(scenario, lines=tuple(Line(0, line.step) for line in scenario.lines), is_excerpt=True)
 
 
 def _read_script_file(source: str, path: str, settings: Sequence[str]) -> Scenario:

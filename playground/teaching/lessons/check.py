@@ -67,7 +67,8 @@ class Proof(Struct):
         lines = [*(self.seen if whole else ()), *(f"UNTRUE: {flaw}" for flaw in self.flaws)]
         lines += (f"advice: {suggestion}" for suggestion in self.advice)
         if whole and self.ok:
-            lines.append(f"all of it is true under seed {', '.join(map(str, self.seeds))}")
+            noun = "seed" if len(self.seeds) == 1 else "seeds"
+            lines.append(f"all of it is true under {noun} {', '.join(map(str, self.seeds))}")
         heading = self.lesson if self.title == self.lesson else f"{self.lesson}: {self.title}"
         return "\n  ".join([f"{'✓' if self.ok else '✗'} {heading}", *lines])
 

@@ -27,7 +27,7 @@ from algorithms.units import SECOND
 from playground.checks import NO_PROPERTY, Decision, Evidence, Remark, Verdict, decide
 from playground.experiments import Searched, can_search, cause_of, search_node
 from playground.experiments.sweeps import SweepProgress, span
-from playground.io import OUT_OF_TIME, TimeIsUp, brief, interrupts_noted, tell, with_deadline
+from playground.io import EXIT_INTERRUPTED, OUT_OF_TIME, TimeIsUp, brief, interrupts_noted, tell, with_deadline
 from playground.scripts.files import Scenario
 from playground.text import join_with_and
 from playground.usercode.hosts.program import NO_CRASH
@@ -72,7 +72,6 @@ LOOKING = "Also checking for lost or inconsistent data (press Ctrl-C to report t
 WITHOUT_FAULTS = "Also running without faults (press Ctrl-C to report this failure now)..."
 LONGEST_SUMMARY = 200
 """The maximum length of a failure's one-line summary, in characters."""
-_EXIT_INTERRUPTED = 130
 
 # `INTERRUPTED` and `NO_RUN` are reported as doubts, and `FORGETFUL` as a remark.
 INTERRUPTED = Remark("interrupted", "the test was interrupted by Ctrl-C")
@@ -633,7 +632,7 @@ class Examination:
     @property
     def exit_code(self) -> int:
         """The exit code of `playground test`: that of the decision, or 130 after Ctrl-C."""
-        return _EXIT_INTERRUPTED if self.is_interrupted else self.decision.exit_code
+        return EXIT_INTERRUPTED if self.is_interrupted else self.decision.exit_code
 
 
 def _are_mostly_broken_off(evidence: Evidence) -> bool:

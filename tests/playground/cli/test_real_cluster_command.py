@@ -143,6 +143,19 @@ def test_the_file_is_not_published_as_if_it_were_a_script(run):
     assert (ran.code, "--show-script" in ran.err, Path("page.html").exists()) == (2, True, False)
 
 
+def test_a_sweep_without_faults_does_not_pass_a_cluster_at_risk(run):
+    assert run(STRICT).code == 1
+    ran = playground("sweep", "topics.txt", "--seeds", "1", "--no-store")
+    assert (ran.code, "playground run topics.txt" in ran.err) == (2, True)
+
+
+@pytest.mark.slow
+def test_a_sweep_runs_the_excerpt_with_a_fault(run):
+    run(SOUND)
+    ran = playground("sweep", "topics.txt", "--set", "fault=kill b1", "--seeds", "1", "--jobs", "1", "--no-store")
+    assert ran.code == 0, ran
+
+
 def test_only_kafkas_output_may_exceed_the_size_of_a_scenario(run, monkeypatch):
     large = described(sound(topics=30, partitions=120))
     assert len(large) > TEXT

@@ -15,8 +15,8 @@ from pathlib import Path
 import pytest
 
 from nodes.observation import Observation, Turn
-from playground.cli.main import STOPPED, _main
-from playground.io.errors import BUG
+from playground.cli.main import _main
+from playground.io.errors import BUG, EXIT_INTERRUPTED
 
 ROOT = Path(__file__).parents[3]
 COMMAND = [sys.executable, "-m", "playground"]
@@ -106,7 +106,7 @@ def test_ctrl_c_ends_a_run_with_the_partial_report(tmp_path: Path) -> None:
     interrupt_when_busy(running)
     out, error = running.communicate(timeout=60)
     (notice,) = error.splitlines()  # An hour is announced, and Ctrl-C adds nothing.
-    assert (running.returncode, "of CPU time" in notice) == (STOPPED, True)
+    assert (running.returncode, "of CPU time" in notice) == (EXIT_INTERRUPTED, True)
     report = json.loads(out)
     assert report["verdict"] == "undecided"
     assert {check["verdict"] for check in report["checks"]} == {"pass", "unknown"}
@@ -123,7 +123,7 @@ def test_a_sweep_takes_its_workers_along(number: int) -> None:
     _, error = running.communicate(
         timeout=60
     )  # The pipes are closed when the last worker has ended, because workers inherit them.
-    assert (running.returncode, error) == (STOPPED if number == signal.SIGINT else -number, "")
+    assert (running.returncode, error) == (EXIT_INTERRUPTED if number == signal.SIGINT else -number, "")
 
 
 @pytest.mark.slow
