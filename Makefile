@@ -101,9 +101,10 @@ tables: $(VENV)/.installed
 	$(BIN)/playground docs --write
 
 # The site, in build/docs. Its folder `play` is the playground itself, which needs npm.
+# With --quiet, MkDocs would not count its warnings, and so pass a broken link.
 docs: $(VENV)/.installed-docs
 	$(BIN)/playground docs --write
-	@NO_MKDOCS_2_WARNING=1 $(BIN)/mkdocs build --strict --quiet
+	@NO_MKDOCS_2_WARNING=1 $(BIN)/mkdocs build --strict
 	$(BIN)/playground web --static build/docs/play $(if $(wildcard course/),--course course)
 	@echo build/docs/index.html
 

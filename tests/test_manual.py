@@ -347,6 +347,7 @@ def test_every_link_to_a_section_leads_to_a_heading() -> None:
     headings = {page: anchors(text) for page, text in ALL.items()}
     assert found
     assert [(page, target, anchor) for page, target, anchor in found if anchor not in headings[target]] == []
+    assert [anchor for _, _, anchor in found if "--" in anchor] == [], "MkDocs merges hyphens, and GitHub does not."
 
 
 @pytest.mark.parametrize(("page", "heading"), [("README.md", "The manual"), ("docs/index.md", "Find your page")])
