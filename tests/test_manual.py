@@ -21,7 +21,18 @@ from pathlib import Path
 import click
 import msgspec
 import pytest
-from helpers.manual import ONLY_OUR_PLUGIN, anchor_of, blocks, dialogues, files_of, pages, run, sections, write_files
+from helpers.manual import (
+    ONLY_OUR_PLUGIN,
+    anchor_of,
+    anchors,
+    blocks,
+    dialogues,
+    files_of,
+    pages,
+    run,
+    sections,
+    write_files,
+)
 from helpers.small_clusters import side_by_side
 from helpers.tiers import cases
 
@@ -330,12 +341,6 @@ def links(page: str) -> list[str]:
 def test_every_link_leads_to_a_file() -> None:
     assert "docs/tour.svg" in links("README.md")
     assert [(page, target) for page in ALL for target in links(page) if not (ROOT / target).is_file()] == []
-
-
-def anchors(text: str) -> set[str]:
-    """The anchors of a page's headings, as GitHub and MkDocs make them."""
-    prose = re.sub(r"^(`{3,}).*?^\1$", "", text, flags=re.DOTALL | re.MULTILINE)
-    return {anchor_of(heading) for heading in re.findall(r"^#+ (.*)", prose, re.MULTILINE)}
 
 
 def test_every_link_to_a_section_leads_to_a_heading() -> None:

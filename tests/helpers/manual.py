@@ -31,20 +31,29 @@ def blocks(kind: str, text: str) -> list[str]:
     return re.findall(rf"^```{kind}\n(.*?)^```$", text, re.DOTALL | re.MULTILINE)
 
 
+PIECE = re.compile(r"^(`{3,})\w*\n(?s:.*?)^\1\n|^(?P<level>#+) (?P<heading>.*)\n|.*\n", re.MULTILINE)
+"""A fenced block, a heading or another line. A block is one piece, since a script's comment looks like a heading."""
+
+
 def sections(text: str) -> dict[str, str]:
     """The text under each `##` heading, by that heading. The text before the first one has the heading ""."""
     found = {"": ""}
     heading = ""
-    # A fenced block is one piece, since a script's comment looks like a heading.
-    for piece in re.finditer(r"^(`{3,})\w*\n(?s:.*?)^\1\n|^## (.*)\n|.*\n", text, re.MULTILINE):
-        heading = piece[2] or heading
+    for piece in PIECE.finditer(text):
+        if piece["level"] == "##":
+            heading = piece["heading"]
         found[heading] = found.get(heading, "") + piece[0]
     return found
 
 
 def anchor_of(heading: str) -> str:
-    """The anchor of a heading, as GitHub and MkDocs make it."""
+    """The anchor of a heading, as GitHub makes it. MkDocs also merges hyphens, and `make docs` checks its links."""
     return re.sub(r"[^\w -]", "", heading.lower()).replace(" ", "-")
+
+
+def anchors(text: str) -> set[str]:
+    """The anchors of a page's headings."""
+    return {anchor_of(piece["heading"]) for piece in PIECE.finditer(text) if piece["level"]}
 
 
 def files(text: str) -> dict[str, str]:
