@@ -85,7 +85,7 @@ def compare(experiments: list[Experiment], measured: dict[str, Any], chosen: arg
         values = prediction.read(chosen.draw)
     else:
         values = prediction.simulate_all(done, range(1, chosen.seeds + 1), chosen.jobs)
-    pairs = [pair for each in done for pair in pairs_of(each, values[each.name], measured[each.name]["figures"])]
+    pairs = all_pairs(done, values, measured)
     rows = tables.all_values(pairs) if chosen.values else tables.medians(pairs)
     score = accuracy(done, pairs) if chosen.draw else tables.score(pairs)
     remarks = [*failures(values), *gaps(experiments, measured), ""]
@@ -96,6 +96,15 @@ def compare(experiments: list[Experiment], measured: dict[str, Any], chosen: arg
         return True
     surprises = sum(pair.is_surprise for pair in pairs)
     return Figure("figures that differ from the real systems' without a known reason", surprises, at_most=0).record()
+
+
+def all_pairs(experiments: list[Experiment], values: prediction.Values, measured: dict[str, Any]) -> list[Pair]:
+    return [pair for each in experiments for pair in pairs_of(each, values[each.name], measured[each.name]["figures"])]
+
+
+def stored_pairs(drawn: Path) -> list[Pair]:
+    """Pair the stored predictions of a draw with its real values."""
+    return all_pairs(experiments_in(drawn), prediction.read(drawn), store.read(drawn / store.MEASURED.name))
 
 
 def failures(values: prediction.Values) -> Iterator[str]:
@@ -115,15 +124,8 @@ def gaps(experiments: list[Experiment], measured: dict[str, Any]) -> Iterator[st
 
 def overall_accuracy() -> Iterator[str]:
     """Format the accuracy of the stored predictions of all published draws as one table."""
-    experiments: list[Experiment] = []
-    pairs: list[Pair] = []
-    for folder in PUBLISHED_DRAWS:
-        predicted = prediction.read(folder)
-        measured = store.read(folder / store.MEASURED.name)
-        for each in experiments_in(folder):
-            experiments.append(each)
-            pairs += pairs_of(each, predicted[each.name], measured[each.name]["figures"])
-    return accuracy(experiments, pairs)
+    experiments = [each for folder in PUBLISHED_DRAWS for each in experiments_in(folder)]
+    return accuracy(experiments, [pair for folder in PUBLISHED_DRAWS for pair in stored_pairs(folder)])
 
 
 def publish(drawn: Path | None, pairs: list[Pair], remarks: list[str]) -> None:
@@ -131,7 +133,8 @@ def publish(drawn: Path | None, pairs: list[Pair], remarks: list[str]) -> None:
     differing = {pair.experiment for pair in pairs if not pair.agrees}
     rows = tables.medians([pair for pair in pairs if pair.experiment in differing])
     write_block(f"--draw {drawn.name} --write" if drawn else "--write", [*tables.totals(pairs), *remarks, *rows])
-    write_block("--draw --write, from all draws", overall_accuracy())
+    if drawn:
+        write_block("--draw --write, from all draws", overall_accuracy())
 
 
 def write_block(label: str, lines: Iterable[str]) -> None:

@@ -9,7 +9,7 @@ from helpers.tiers import cases
 
 sys.path.append(str(Path(__file__).parent))  # The benchmarks are scripts, which find `real_systems` beside them.
 
-from beside_real import BLIND, MANUAL, PUBLISHED_DRAWS, overall_accuracy
+from beside_real import BLIND, MANUAL, PUBLISHED_DRAWS, overall_accuracy, stored_pairs
 from real_systems import figures, measuring, network, prediction, running, store
 from real_systems.accuracy import accuracy, interval
 from real_systems.cluster import Stuck
@@ -18,7 +18,7 @@ from real_systems.drawing import FAULTS, draw
 from real_systems.experiment import SYSTEM_OF, experiments_in, read_experiment, written_list
 from real_systems.figures import Event, Timeline
 from real_systems.simulated import ClientLog, reported, simulate, timeline_of
-from real_systems.tables import medians, score
+from real_systems.tables import medians, score, totals
 from real_systems.zookeeper import ZooKeeper, sessions_expired
 
 from algorithms.broker.commands import Polled
@@ -109,7 +109,10 @@ def test_the_interval_is_that_of_as_many_coins_as_there_are_scripts():
 
 @pytest.mark.slow
 def test_the_manual_has_the_accuracy_of_the_stored_predictions():
-    assert "\n".join(overall_accuracy()) in MANUAL.read_text(encoding="utf-8")
+    manual = MANUAL.read_text(encoding="utf-8")
+    assert "\n".join(overall_accuracy()) in manual
+    for folder in PUBLISHED_DRAWS:
+        assert "\n".join(totals(stored_pairs(folder))) in manual
 
 
 @pytest.mark.slow
