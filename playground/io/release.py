@@ -11,7 +11,7 @@ import msgspec
 from nodes.random_streams import RandomStream
 from playground.io.escaping import brief
 
-VERSION = "2.0.0"
+VERSION = "2.1.0"
 PACKAGES = Path(__file__).parents[2]
 SIGNATURE = "# Written by playground"
 """Begins the line that names the release in a saved scenario."""
@@ -60,6 +60,7 @@ _COMMITS = {
     "3b5a0956": "0795f34c8",
     "cefd8928": "2e3e60308",
     "b9a1b1f0": "9145f9b33",
+    "636a2c68": "8456c2d64",
 }
 """By `Release.code`."""
 
