@@ -93,6 +93,10 @@ class Finding(Record, frozen=True):
     """The name of the documented weakness that caused this violation, if any. The last of the `leads` shows when."""
     topic: str = ""
     """The topic in which the violation occurred, if it concerns only one."""
+    group: str = ""
+    """The consumer group that the violation concerns, if any."""
+    records: int = 0
+    """How many of that group's records it concerns."""
 
     def __post_init__(self) -> None:
         """Escape the texts, so that a user's key or value in them cannot start a new line of a report."""

@@ -194,6 +194,7 @@ lazy from .weaknesses import (
     HARMS,
     LOST,
     MAY_FAIL,
+    SKIPPED,
     STALE,
     DesignFinding,
     Suspect,

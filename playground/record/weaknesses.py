@@ -14,10 +14,12 @@ Syntax = Literal["toml", "script", "python"]
 MAY_FAIL = "expect.may_fail"
 """The setting for the checks whose failure the script accepts. It belongs to the scenario too."""
 LOST = "lost write"
+SKIPPED = "skipped record"
 STALE = "stale read"
 HANGING = "hanging transaction"
 HARMS = {
     **dict.fromkeys(("lost-write", "acknowledged-writes"), LOST),
+    "skipped-record": SKIPPED,
     "fresh-reads": STALE,
     "duplicate": "duplicate record",
     "nonmonotonic-send": "reordered record",

@@ -2,8 +2,8 @@
 
 This is the only place that excuses a failed check. It sees the settings, the commands that were carried out and what
 the checkers found, but not who gave the commands. So a script, random faults, a recording and an attempt of the
-shrinker find the same weaknesses in the same run. A weakness that loses acknowledged writes is excused only if the
-scenario accepts that; see `accepted_losses`.
+shrinker find the same weaknesses in the same run. A weakness that loses acknowledged writes, or makes consumers skip
+them, is excused only if the scenario accepts that; see `accepted_losses`.
 """
 
 from collections.abc import Callable, Iterator, Mapping, Sequence
@@ -14,7 +14,17 @@ from msgspec.structs import replace
 from playground.checks import LINEARIZABLE, CheckResult, in_total
 from playground.language import checks_of
 from playground.model import Ask, Claim, Command, Spec, Word
-from playground.record import LOST, STALE, DesignFinding, ServiceFigures, Suspect, Syntax, explanation_of, harm_of_check
+from playground.record import (
+    LOST,
+    SKIPPED,
+    STALE,
+    DesignFinding,
+    ServiceFigures,
+    Suspect,
+    Syntax,
+    explanation_of,
+    harm_of_check,
+)
 from playground.system_api import Checker, Weakness, system_of
 
 ASKED_BY = {"lost-writes": LOST, "stale-reads": STALE}
@@ -40,10 +50,10 @@ def weaknesses_of(
 
 
 def reports_loss(name: str, service: str, spec: Spec) -> bool:
-    """Return whether a failure of a service's check means that acknowledged writes were lost, or may have been."""
+    """Return whether a failure of a service's check means that acknowledged writes may be lost or skipped."""
     owners = (system_of(candidate.kind) for candidate in spec.services if candidate.name == service)
     is_durability = any(name.rpartition(":")[2] in system.checking.durability for system in owners)
-    return is_durability or harm_of_check(name) == LOST
+    return is_durability or harm_of_check(name) in (LOST, SKIPPED)
 
 
 class ExposedWeaknesses:
