@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import os
+import subprocess
 import sys
 from types import SimpleNamespace
 
@@ -81,6 +83,7 @@ def test_a_dark_tint_stays_dark_in_256_colours():
         ({"TERM": "xterm", "STY": "1.pts"}, "256"),
         ({"TERM": "screen-256color", "TMUX": "/s"}, "truecolor"),
         ({"NO_COLOR": "1"}, "none"),
+        ({"NO_COLOR": ""}, "truecolor"),
     ],
 )
 def test_gnu_screen_gets_256_colours_whatever_colorterm_says(environment, depth):
@@ -102,6 +105,15 @@ def test_gnu_screen_gets_256_colours_whatever_colorterm_says(environment, depth)
 )
 def test_ascii_is_chosen_where_unicode_is_missing(environment, is_ascii):
     assert needs_ascii(environment) == is_ascii
+
+
+@pytest.mark.skipif(sys.platform == "win32", reason="Windows has no locale in its environment")
+@pytest.mark.parametrize(("variables", "is_ascii"), [({}, True), ({"LC_CTYPE": "C.UTF-8"}, False)])
+def test_lc_ctype_overrides_lang_only_if_the_user_has_set_it(variables, is_ascii):
+    environment = {name: value for name, value in os.environ.items() if not name.startswith("LC_")}
+    environment |= {"TERM": "xterm", "LANG": "C", **variables}
+    code = "import os, tui.terminal.abilities as abilities; print(abilities.needs_ascii(os.environ))"
+    assert subprocess.check_output([sys.executable, "-c", code], env=environment, text=True).strip() == str(is_ascii)
 
 
 def test_a_setting_beats_the_choice_of_ascii(tmp_path):

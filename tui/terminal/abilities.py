@@ -12,10 +12,13 @@ Depth = Literal["none", "standard", "256", "truecolor"]
 WITHOUT_GLYPHS = ("linux", "vt100", "vt102", "vt220", "dumb")
 """Values of TERM. The fonts of Linux's console have no Braille dots, and few other symbols."""
 
+COERCED_LOCALES = ("C.UTF-8", "C.utf8", "UTF-8")
+"""Where the locale is C or is not installed, Python sets LC_CTYPE to one of these (PEP 538)."""
+
 
 def colour_depth(environment: Mapping[str, str], detected: str | None) -> Depth:
     """How many colours to use. `detected` is Rich's name for them, which trusts COLORTERM."""
-    if "NO_COLOR" in environment:
+    if environment.get("NO_COLOR"):
         return "none"
     is_screen = "STY" in environment or environment.get("TERM", "").startswith("screen")
     # GNU screen passes COLORTERM on from the terminal around it, but misreads 24-bit colours as other attributes.
@@ -34,8 +37,7 @@ def needs_ascii(environment: Mapping[str, str]) -> bool:
     if environment.get("TERM") in WITHOUT_GLYPHS:
         return True
     own = environment.get("LC_CTYPE", "")
-    # Where the locale is C or not installed, Python sets LC_CTYPE to UTF-8 and turns on its UTF-8 mode (PEP 538).
-    is_from_python = bool(sys.flags.utf8_mode) and own in ("C.UTF-8", "C.utf8", "UTF-8")
+    is_from_python = own in COERCED_LOCALES and _has_coerced_locale()
     name = environment.get("LC_ALL") or ("" if is_from_python else own) or environment.get("LANG", "")
     if not name or sys.platform == "win32":
         return False
@@ -43,3 +45,11 @@ def needs_ascii(environment: Mapping[str, str]) -> bool:
         return True
     encoding = name.partition(".")[2].partition("@")[0] or locale.getencoding()
     return encoding.lower().replace("-", "") != "utf8"
+
+
+def _has_coerced_locale() -> bool:
+    """Return whether Python has set LC_CTYPE, as opposed to the user. Only its C API reports that."""
+    import ctypes
+
+    get_option = ctypes.PYFUNCTYPE(ctypes.py_object, ctypes.c_char_p)(("PyConfig_Get", ctypes.pythonapi))
+    return bool(get_option(b"coerce_c_locale"))
