@@ -67,7 +67,12 @@ def test_a_violation_pauses_at_its_instant() -> None:
 
 @pytest.mark.parametrize(
     ("text", "sentence"),
-    [("when", "break when CONDITION"), ("when up(n9)", "n9"), ("when leader(rafd) changes", 'did you mean "raft"')],
+    [
+        ("when", "break when CONDITION"),
+        ("when up(n9)", "n9"),
+        ("when leader(rafd) changes", 'did you mean "raft"'),
+        ("when role(n1) == Leader", 'did you mean "leader"'),
+    ],
 )
 def test_a_wrong_breakpoint_is_a_sentence(run: LiveRun, text: str, sentence: str) -> None:
     with pytest.raises(BadInput, match=sentence):

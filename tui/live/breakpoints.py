@@ -13,7 +13,15 @@ from playground.cluster import Session
 from playground.io import BadInput
 from playground.language import names_of, parse_condition, write_condition
 from playground.model import Call, Condition
-from playground.scripts.conditions import Nodes, evaluate, explain, format_answer, look_up
+from playground.scripts.conditions import (
+    Nodes,
+    condition_on,
+    evaluate,
+    explain,
+    explain_impossible,
+    format_answer,
+    look_up,
+)
 
 
 class Breakpoint(Struct):
@@ -103,4 +111,9 @@ def _parsed(text: str, session: Session) -> Breakpoint:
         raise BadInput('expected "break when CONDITION", "break when QUESTION changes" or "break on violation"')
     asked = " " * len("break when ") + rest.removesuffix(" changes")  # Mistakes are reported with their column.
     names = names_of(session.spec).and_nodes(session.world.names)
-    return Breakpoint(parse_condition(asked, names=names), rest.endswith(" changes"))
+    condition = parse_condition(asked, names=names)
+    on_change = rest.endswith(" changes")
+    examined = condition_on(condition) if on_change and isinstance(condition, Call) else condition
+    if error := explain_impossible(examined, session):
+        raise BadInput(error)
+    return Breakpoint(condition, on_change)

@@ -8,6 +8,7 @@
     unknown_names       finds groups and topics that a script's cluster will never have
     wrong_arguments     finds percentiles and kinds of recovery that no run can answer
     unit_mistakes       finds comparisons in the wrong unit, such as 0.99 for 99%
+    validation          all of these for the conditions of lessons and of questions in scripts
     asked_by_tests      the same questions as text in a Python test
 
 Start with `evaluation`. Asking changes nothing. The steps that wait for a condition are in the package "steps".
@@ -36,4 +37,5 @@ lazy from .impossible import asks_nothing, explain_impossible, uncalled_function
 lazy from .inquiry import Answer, Inquiry, Nodes, Value, format_answer
 lazy from .unit_mistakes import unit_errors
 lazy from .unknown_names import unknown_name_errors, words_of_requests
+lazy from .validation import ConditionValidator, condition_on
 lazy from .wrong_arguments import argument_errors

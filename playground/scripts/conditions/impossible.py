@@ -1,12 +1,13 @@
 """Finds the parts of a condition whose outcome no state of the cluster can change.
 
-`role(n1) != Leader` is true for ever, since the role is called `leader`. Such a condition still parses, because files
-that contain one must keep opening, and because a node that it names may be added later. A file of
-steps is refused before its run if a condition has a value of the wrong kind.
+`role(n1) != Leader` is true for ever, since the role is called `leader`. Such a condition still parses, because a node
+that it names may be added later. A file of steps is rejected before its run if a condition has a value of the wrong
+kind. For any other such error the step fails, since random faults may add nodes that the file does not name.
 """
 
-from collections.abc import Collection, Iterator
+from collections.abc import Collection, Iterable, Iterator
 from difflib import get_close_matches
+from functools import cached_property
 from itertools import combinations
 
 from playground.cluster import Session
@@ -27,6 +28,7 @@ from playground.model import (
     Gives,
     Negation,
     Sometimes,
+    Spec,
     Step,
     Sum,
     Term,
@@ -35,9 +37,8 @@ from playground.model import (
     Word,
 )
 from playground.model.catalogue import BUILT_IN, OWN_CODE
-from playground.scripts.conditions.inquiry import Inquiry
 from playground.scripts.conditions.unit_mistakes import unit_errors
-from playground.system_api import System
+from playground.system_api import System, system_of
 
 KINDS = {"number": "a number", "truth": "a boolean", "node": "a node", "role": "a role", "word": "a string"}
 
@@ -54,8 +55,20 @@ def explain_impossible(condition: Condition, session: Session, names: Collection
 
     `names` denote nodes, besides those that exist now.
     """
-    mistakes = (*unit_errors(condition, session.spec), *_Examination(session, names).of_condition(condition))
-    return "; ".join(dict.fromkeys(mistakes))
+    commands = (intervention.text for intervention in session.interventions)
+    errors = impossible_parts(condition, session.spec, (*session.world.names, *names), commands, session)
+    return "; ".join(dict.fromkeys(errors))
+
+
+def impossible_parts(
+    condition: Condition, spec: Spec, nodes: Collection[str], commands: Iterable[str], session: Session | None = None
+) -> Iterator[str]:
+    """Yield a clause for each part of a condition that does not mean what it seems to, after these commands.
+
+    With a `session`, the roles that its servers report count besides those that their systems declare.
+    """
+    yield from unit_errors(condition, spec)
+    yield from _Examination(spec, nodes, commands, session).of_condition(condition)
 
 
 def wrong_kinds(step: Step, names: Names) -> str:
@@ -200,10 +213,12 @@ class _Kinds:
 
 
 class _Examination(_Kinds):
-    """Also finds what only a running cluster shows, such as a role that none of its servers can have."""
+    """Also finds values that cannot occur in one cluster, such as a role that none of its servers can have."""
 
-    def __init__(self, session: Session, names: Collection[str]) -> None:
-        super().__init__((*session.world.names, *names))
+    def __init__(self, spec: Spec, nodes: Collection[str], commands: Iterable[str], session: Session | None) -> None:
+        super().__init__(dict.fromkeys(nodes))
+        self._systems = {service.name: system_of(service.kind) for service in spec.services}
+        self._unread_commands = commands
         self._session = session
 
     def _of_lone_term(self, term: Term) -> Iterator[str]:
@@ -248,27 +263,30 @@ class _Examination(_Kinds):
             return gives.words, gives.kind == "word"
         assert isinstance(asked, Call), "Only a question gives a role."
         named = [argument.text for argument in asked.arguments[1:] if isinstance(argument, Word)]
-        inquiry = Inquiry(self._session)
-        world = self._session.world
-        systems = {service: inquiry.system(service) for service in inquiry.services() if not named or service in named}
-        reported = (
-            system.inspection.current_role(world, service, node)
-            for service, system in systems.items()
-            for node in world.names
-            if system.inspection.roles
-        )
+        systems = {service: system for service, system in self._systems.items() if not named or service in named}
+        reported = (role for service in systems for role in self._reported_roles(service))
         declared = (role for system in systems.values() for role in _roles_of(system))
         # People's own code may report any role.
         is_complete = all(system.name in BUILT_IN and system.name != OWN_CODE for system in systems.values())
         return tuple(dict.fromkeys(filter(None, (*declared, *reported)))), is_complete
 
+    def _reported_roles(self, service: str) -> list[str | None]:
+        inspection = self._systems[service].inspection
+        if self._session is None or not inspection.roles:
+            return []
+        world = self._session.world
+        return [inspection.current_role(world, service, node) for node in world.names]
+
+    @cached_property
+    def _commands(self) -> tuple[str, ...]:
+        return tuple(self._unread_commands)
+
     def _was_written(self, text: str) -> bool:
-        return any(f'"{text}"' in intervention.text for intervention in self._session.interventions)
+        return any(f'"{text}"' in command for command in self._commands)
 
     def _service_with(self, role: str) -> str:
-        services = self._session.spec.services
-        having = (service for service in services if role in self._session.system(service.name).inspection.roles)
-        return next(having, services[0]).name
+        having = (service for service, system in self._systems.items() if role in system.inspection.roles)
+        return next(having, next(iter(self._systems)))
 
 
 def _roles_of(system: System) -> tuple[str, ...]:

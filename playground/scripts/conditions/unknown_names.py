@@ -41,33 +41,36 @@ def unknown_name_errors(step: Step, spec: Spec, given: Collection[str]) -> Itera
     """A clause for each such name, with what to write instead. `given` are the script's `words_of_requests`."""
     if not isinstance(step, Expect | ExpectFor | WaitUntil):
         return
+    for call in _needed(step.condition):
+        yield from unknown_names_in(call, spec, given)
+
+
+def unknown_names_in(call: Call, spec: Spec, given: Collection[str]) -> Iterator[str]:
+    """Yield the clauses of `unknown_name_errors` for one question."""
     if spec.gateways:  # Real clients and programs choose names of their own.
         return
-    for call in _needed(step.condition):
-        question = question_for(
-            call.function, [argument.text for argument in call.arguments if isinstance(argument, Word)]
-        )
-        first = call.arguments[0] if call.arguments else None
-        if question is None or not isinstance(first, Word):
-            continue
-        if SERVICE_OR_TOPIC in question.form:
-            subjects = (*(service.name for service in spec.services), *(declared_names(spec, "TOPIC") or ()))
-            if first.text not in subjects and first.text not in given:
-                public = [name for name in subjects if not name.startswith(INTERNAL_PREFIX)]
-                yield no_such("service or topic", first.text, public, public)
-            continue
-        if "| GROUP" in question.form and _is_only_a_topic(first.text, spec, given):
-            yield f'{call.function} takes a service or a consumer group, but "{brief(first.text)}" is a topic'
-        what = re.split(r"\W", question.form.partition("(")[2])[0]
-        name, slash, number = first.text.partition("/")
-        known = declared_names(spec, what)
-        if known is None or name in known or name in given:
-            continue
-        mistake = f'unknown {what.lower()} "{brief(name)}"'
-        if meant := closest(name, known) or next(iter(known), ""):
-            mended = replace(call, arguments=(Word(meant + slash + number), *call.arguments[1:]))
-            mistake += f"; did you mean {write_term(mended)}?"
-        yield mistake
+    question = question_for(call.function, [argument.text for argument in call.arguments if isinstance(argument, Word)])
+    first = call.arguments[0] if call.arguments else None
+    if question is None or not isinstance(first, Word):
+        return
+    if SERVICE_OR_TOPIC in question.form:
+        subjects = (*(service.name for service in spec.services), *(declared_names(spec, "TOPIC") or ()))
+        if first.text not in subjects and first.text not in given:
+            public = [name for name in subjects if not name.startswith(INTERNAL_PREFIX)]
+            yield no_such("service or topic", first.text, public, public)
+        return
+    if "| GROUP" in question.form and _is_only_a_topic(first.text, spec, given):
+        yield f'{call.function} takes a service or a consumer group, but "{brief(first.text)}" is a topic'
+    what = re.split(r"\W", question.form.partition("(")[2])[0]
+    name, slash, number = first.text.partition("/")
+    known = declared_names(spec, what)
+    if known is None or name in known or name in given:
+        return
+    mistake = f'unknown {what.lower()} "{brief(name)}"'
+    if meant := closest(name, known) or next(iter(known), ""):
+        mended = replace(call, arguments=(Word(meant + slash + number), *call.arguments[1:]))
+        mistake += f"; did you mean {write_term(mended)}?"
+    yield mistake
 
 
 def _is_only_a_topic(name: str, spec: Spec, given: Collection[str]) -> bool:

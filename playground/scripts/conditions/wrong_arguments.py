@@ -26,15 +26,20 @@ def argument_errors(step: Step, spec: Spec) -> Iterator[str]:
     """A clause for each such argument that makes the step fail for certain. This needs no running cluster."""
     if not isinstance(step, Expect | ExpectFor | WaitUntil | Sometimes):
         return
-    kinds = {service.name: service.kind for service in spec.services}
     for call in _asked_before_it_holds(step.condition):
-        match call:
-            case Call("latency", (_, Word(which))) if not PERCENTILE.fullmatch(which):
-                yield no_percentile(which)
-            case Call("recovery", (Word(service), Word(work))) if service in kinds:
-                counted = kinds_of_work(system_of(kinds[service]))
-                if work not in counted:
-                    yield no_such_work(service, work, counted)
+        yield from wrong_arguments_of(call, spec)
+
+
+def wrong_arguments_of(call: Call, spec: Spec) -> Iterator[str]:
+    """Yield the clauses of `argument_errors` for one question."""
+    kinds = {service.name: service.kind for service in spec.services}
+    match call:
+        case Call("latency", (_, Word(which))) if not PERCENTILE.fullmatch(which):
+            yield no_percentile(which)
+        case Call("recovery", (Word(service), Word(work))) if service in kinds:
+            counted = kinds_of_work(system_of(kinds[service]))
+            if work not in counted:
+                yield no_such_work(service, work, counted)
 
 
 def _asked_before_it_holds(condition: Condition, is_negated: bool = False) -> Iterator[Call]:

@@ -177,7 +177,7 @@ def _rest_of_question(opening: str, lines: Iterator[NumberedText]) -> Iterator[N
     """Take the lines up to the closing fence. They keep their indentation, which continues the line above."""
     margin = _indentation(opening)
     for number, line in lines:
-        text = visible(line.lstrip("#").strip())
+        text = visible(line.lstrip("#").strip().replace("\t", " "))
         if text:
             yield number, f"  {text}" if _indentation(line) > max(margin, 1) else text
         if _CLOSING_FENCE.fullmatch(text):

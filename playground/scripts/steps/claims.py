@@ -17,6 +17,7 @@ from playground.model import (
     Either,
     Expect,
     ExpectFor,
+    Let,
     Line,
     StepAction,
     Unit,
@@ -85,7 +86,8 @@ def claim(script: ScriptState, line: Line, held: bool, detail: str, is_invalid: 
 
 def why_impossible(script: ScriptState, condition: Condition) -> str:
     """Why no state can change the outcome; empty if one can. Ask when the step ends, since it may add nodes."""
-    later = (name for line in script.left for name in introduced(line.step))
+    # A later `let` does not count, because its name is an ordinary word until then.
+    later = (name for line in script.left if not isinstance(line.step, Let) for name in introduced(line.step))
     return explain_impossible(condition, script.session, (*script.names, *later))
 
 

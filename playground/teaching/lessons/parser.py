@@ -4,7 +4,7 @@ A text belongs to the question or task that follows it. Whatever cannot be used 
 """
 
 from collections import deque
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
 from hashlib import sha256
 from pathlib import Path
 
@@ -15,9 +15,10 @@ from playground.config import is_hosted, read_spec, translate_products, varied, 
 from playground.io import WHOLE, BadInput, Range, Table, consent, read_toml
 from playground.language import names_of
 from playground.migrations import migrate_scenario, migrate_settings
-from playground.model import Line, commands_in, reject_excess_traffic
+from playground.model import Condition, Let, Line, Spec, commands_in, reject_excess_traffic
 from playground.model.catalogue import OWN_CODE
-from playground.scripts.files import read_chaos
+from playground.scripts.conditions import ConditionValidator
+from playground.scripts.files import names_after, read_chaos
 from playground.system_api import planted_bug
 from playground.teaching.lessons import showing, tasks
 from playground.teaching.lessons.blocks import Block, Prose, front_matter, split_into_blocks
@@ -125,6 +126,22 @@ def _setup(table: Table, seed: int) -> Setup:
     return setup
 
 
+def _validation(runs: Sequence[tuple[Spec, Sequence[Line]]]) -> tasks.Validate:
+    """Return the validation for the end of these runs. It accepts what only one has, such as a node of a `counter`."""
+    scopes = []
+    for spec, lines in runs:
+        names = names_of(spec)
+        for line in lines:
+            names = names_after(line.step, names, spec)
+        scopes.append((ConditionValidator(spec, [line.step for line in lines]), names.nodes))
+
+    def validate(condition: Condition) -> str:
+        errors = [validator.error_in(condition, nodes) for validator, nodes in scopes]
+        return errors[0] if all(errors) else ""
+
+    return validate
+
+
 class _Assembly:
     """Collects texts, claims and what to show, until a question or a task ends the page."""
 
@@ -132,6 +149,8 @@ class _Assembly:
         self.parts = deque(parts)
         self.setup = setup
         self.place = Place(where, names_of(setup.spec))
+        self.played: tuple[Line, ...] = ()
+        """The steps that the current cluster has run."""
         self.pages: list[Page] = []
         self.page = Page(0, setup=setup)
         self.predicts: dict[int, Block] = {}
@@ -172,6 +191,7 @@ class _Assembly:
                 self._change(focus=showing.focus(block, self.page.focus, self.place))
             case "setup":
                 lines, self.place = tasks.read_lines(block, self.place)
+                self.played += lines
                 self._change(preparation=self.page.preparation + lines)
             case "cluster":
                 self._cluster(block)
@@ -203,6 +223,7 @@ class _Assembly:
             self.pages.append(Page(line))
         self.setup = setup
         self.place = Place(self.place.where, names_of(setup.spec))
+        self.played = ()
         self._change(setup=setup, line=self.page.line or line)
 
     def _code(self, block: Block) -> None:
@@ -219,7 +240,9 @@ class _Assembly:
                 block.line, "a code starts its own cluster; move the steps of the setup into its run"
             )
         self._start(self.setup, block.line)
-        self._end(task=tasks.exercise(block, skeleton, reference, tasks.read_lines(trial, self.place)[0], self.place))
+        lines, _ = tasks.read_lines(trial, self.place)
+        validate = _validation([(self.setup.spec, lines)])
+        self._end(task=tasks.exercise(block, skeleton, reference, lines, self.place, validate))
         self._change(setup=self.setup)
 
     def _run(self, block: Block) -> None:
@@ -231,17 +254,23 @@ class _Assembly:
             counter, note = tasks.counter(following, self.setup, lines, self.place)
             counters.append(counter)
             self.note_migration(following.line, note)
+        counter_runs = [(counter.setup.spec, self.played + counter.lines) for counter in counters]
         self.place = after
+        self.played += lines
         self._end(task=Demonstration(lines, tuple(counters)))
         for index, asked in self.predicts.items():
-            self.pages[index] = replace(self.pages[index], question=tasks.predict(asked, after))
+            validate = _validation([(self.setup.spec, self.played), *counter_runs])
+            self.pages[index] = replace(self.pages[index], question=tasks.predict(asked, after, validate))
         self.predicts = {}
 
     def _goal(self, block: Block) -> Goal:
         solution = self._take("solution")
         if solution is None:
             raise self.place.wrong(block.line, "a goal must be directly followed by its solution")
-        goal, doubts = tasks.goal(block, tasks.read_lines(solution, self.place)[0], self.place)
+        lines, _ = tasks.read_lines(solution, self.place)
+        # A reader who finds another solution does not define its names.
+        self.played += tuple(line for line in lines if not isinstance(line.step, Let))
+        goal, doubts = tasks.goal(block, lines, self.place, _validation([(self.setup.spec, self.played)]))
         self.doubts += doubts
         wrong = []
         while following := self._comes("wrong"):

@@ -15,7 +15,7 @@ from playground.model import Let, commands_in
 from playground.system_api import KEY, Extra
 from playground.teaching.lessons.blocks import Block
 from playground.teaching.lessons.lesson import Demonstration, Drawn, Focus, Gauge, LowerPane, Page
-from playground.teaching.lessons.tasks import Entry, Place, entries_of
+from playground.teaching.lessons.tasks import Entry, Place, entries_of, first_word
 from playground.teaching.lessons.vocabulary import SERVICE
 
 PANES = ("tile", "map", "overview", "service", "events", "inspect", "time", "diagram")
@@ -168,7 +168,7 @@ def _in_sequence(entry: Entry, shown: Focus, place: Place) -> dict[str, object]:
     if entry.word == "clocks":
         return {"clocks": place.known(entry, CLOCKS)}
     if entry.word == "beside":
-        column, _, label = place.braces(entry)[0].partition(" ")
+        column, label = first_word(place.braces(entry)[0])
         known = (*place.names.nodes, *place.names.services)
         if column not in known:
             raise place.wrong(entry.number, no_such("node or service", column, known, known))

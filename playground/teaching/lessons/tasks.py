@@ -4,7 +4,7 @@ Questions to the cluster are conditions in braces, at the end of a line.
 """
 
 import re
-from collections.abc import Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from contextlib import contextmanager
 from typing import NamedTuple
 
@@ -16,6 +16,7 @@ from playground.io import BadInput, Range, read_duration, read_share, read_whole
 from playground.language import Names, no_such, parse_condition, parse_step
 from playground.migrations import migrate_settings, migrate_step
 from playground.model import Both, Call, Condition, Constant, Line, Negation, Term, introduced
+from playground.scripts.conditions import condition_on
 from playground.system_api import planted_bug
 from playground.teaching.lessons.blocks import Block, Written
 from playground.teaching.lessons.lesson import (
@@ -44,6 +45,10 @@ SOLUTION_TIME_LIMIT = 10_000_000
 IN_GOAL = ("need", "then-need", "lost", "not-yet", "faults", "forbid", "hint", "within", "auto-time")
 SETTING = re.compile(r"set\s+[\w.]+\s*=")
 """A command may begin with `set` too."""
+
+
+Validate = Callable[[Condition], str]
+"""Returns the error in a condition that decides an answer or a goal; empty if it is valid."""
 
 
 class Entry(NamedTuple):
@@ -75,6 +80,12 @@ class Place(Record, frozen=True):
     def condition(self, text: str, line: int) -> Condition:
         return parse_condition(migrate_step(text), self.where, line, self.names)
 
+    def require_valid(self, condition: Condition, line: int, validate: Validate) -> Condition:
+        """Return the condition, or raise BadInput with its error."""
+        if error := validate(condition):
+            raise self.wrong(line, error)
+        return condition
+
     def braces(self, entry: Entry) -> tuple[str, str]:
         """The text before the braces that end a line, and the text in them."""
         before, brace, inside = entry.text.rpartition("{")
@@ -100,15 +111,21 @@ def entries_of(block: Block, keywords: tuple[str, ...]) -> list[Entry]:
     """The lines of a block without its comments, each with the keyword that it begins with."""
     entries: list[Entry] = []
     for line in _meant(block.lines):
-        word, _, rest = line.text.partition(" ")
+        word, rest = first_word(line.text)
         continues = line.is_indented and bool(entries)
         if word in keywords and not (continues and word not in ("-", "why", "hint")):
-            entries.append(Entry(line.number, word, rest.strip()))
+            entries.append(Entry(line.number, word, rest))
         elif continues:
             entries[-1] = entries[-1]._replace(text=f"{entries[-1].text} {line.text}")
         else:
             entries.append(Entry(line.number, "", line.text))
     return entries
+
+
+def first_word(text: str) -> tuple[str, str]:
+    """Split a text at its first white space of any kind, such as a no-break space that was pasted from a page."""
+    word, rest, *_ = (*text.split(maxsplit=1), "", "")
+    return word, rest.strip()
 
 
 def _meant(lines: Iterable[Written]) -> list[Written]:
@@ -144,7 +161,7 @@ def counter(block: Block, setup: Setup, usual: tuple[Line, ...], place: Place) -
     steps = []
     settings = []
     for line in block.lines:
-        word, _, rest = (part.strip() for part in line.text.partition(" "))
+        word, rest = first_word(line.text)
         with place.at(line.number):
             if word == "if":
                 text = rest.rstrip(".")
@@ -177,19 +194,23 @@ def premises(block: Block, place: Place) -> tuple[Premise, ...]:
 # ---------------------------------------------------------------- predict and quiz
 
 
-def predict(block: Block, place: Place) -> Predict:
+def predict(block: Block, place: Place, validate: Validate) -> Predict:
     """Parse the question, followed by `- TEXT {CONDITION}` for each option, or by `answer {TERM}`."""
     entries = entries_of(block, ("-", "why", "answer", "tolerance"))
     text, why, offered = _question(block, entries, place)
     options = []
     for entry, reason in offered:
         before, inside = place.braces(entry)
-        options.append(Option(before, None if inside == OTHERWISE else place.condition(inside, entry.number), reason))
+        condition = None
+        if inside != OTHERWISE:
+            condition = place.require_valid(place.condition(inside, entry.number), entry.number, validate)
+        options.append(Option(before, condition, reason))
     term = None
     tolerance = 0.0
     for entry in entries:
         if entry.word == "answer":
             term = place.term(entry)
+            place.require_valid(condition_on(term), entry.number, validate)
         elif entry.word == "tolerance":
             with place.at(entry.number):
                 tolerance = read_share(entry.text)
@@ -232,7 +253,7 @@ def _question(block: Block, entries: list[Entry], place: Place) -> tuple[str, st
 # ---------------------------------------------------------------- goal
 
 
-def goal(block: Block, solution: tuple[Line, ...], place: Place) -> tuple[Goal, list[Doubt]]:
+def goal(block: Block, solution: tuple[Line, ...], place: Place, validate: Validate) -> tuple[Goal, list[Doubt]]:
     """Parse the task in words, `{CONDITION}`, and the lines that begin with a keyword.
 
     A line of the task may itself begin with "lost" or "not-yet", so one without a condition is text.
@@ -242,19 +263,23 @@ def goal(block: Block, solution: tuple[Line, ...], place: Place) -> tuple[Goal, 
     obstacles = []
     doubts = []
     for entry in entries_of(block, IN_GOAL):
+        if entry.word not in ("lost", "not-yet"):
+            others.append(entry)
+            continue
         try:
-            if entry.word == "lost":
-                dead_ends.append(DeadEnd(*_reason(entry, place)))
-            elif entry.word == "not-yet":
-                obstacles.append(Obstacle(*_reason(entry, place)))
-            else:
-                others.append(entry)
+            text, condition = _reason(entry, place)
         except BadInput as error:
             others.append(_as_text(entry))
             if "{" in entry.text:
                 doubts.append(shown_as_text(entry.number, error))
+            continue
+        place.require_valid(condition, entry.number, validate)
+        if entry.word == "lost":
+            dead_ends.append(DeadEnd(text, condition))
+        else:
+            obstacles.append(Obstacle(text, condition))
     found = Goal("", (), SOLUTION_TIME_LIMIT, (), solution, dead_ends=tuple(dead_ends), obstacles=tuple(obstacles))
-    return _filled(found, others, block, place), doubts
+    return _filled(found, others, block, place, validate), doubts
 
 
 def shown_as_text(line: int, error: BadInput) -> Doubt:
@@ -291,7 +316,9 @@ def _is_step(text: str) -> bool:
     return text[0].islower()
 
 
-def exercise(block: Block, skeleton: Block, reference: Block, trial: tuple[Line, ...], place: Place) -> Goal:
+def exercise(
+    block: Block, skeleton: Block, reference: Block, trial: tuple[Line, ...], place: Place, validate: Validate
+) -> Goal:
     """Parse the task in words, `file NAME.py`, `hint` and `need`. Every check of the cluster must hold too."""
     entries = entries_of(block, ("file", "need", "hint"))
     file = next((entry.text for entry in entries if entry.word == "file"), "")
@@ -299,14 +326,14 @@ def exercise(block: Block, skeleton: Block, reference: Block, trial: tuple[Line,
         raise place.wrong(block.line, 'a code names the file of the reader, without a folder, as in "file echo.py"')
     checks = tuple(Need("", Negation(Call("broken", (Constant(check),)))) for check in place.names.checks)
     found = Goal("", checks, 0, (), trial, exercise=Exercise(file, f"{skeleton.source}\n", f"{reference.source}\n"))
-    return _filled(found, [entry for entry in entries if entry.word != "file"], block, place)
+    return _filled(found, [entry for entry in entries if entry.word != "file"], block, place, validate)
 
 
-def _filled(found: Goal, entries: list[Entry], block: Block, place: Place) -> Goal:
+def _filled(found: Goal, entries: list[Entry], block: Block, place: Place, validate: Validate) -> Goal:
     for entry in entries:
         if entry.word in ("need", "then-need") or (not entry.word and entry.text.startswith("{")):
             text, inside = place.braces(entry)
-            whole = place.condition(inside, entry.number)
+            whole = place.require_valid(place.condition(inside, entry.number), entry.number, validate)
             parts = whole.conditions if isinstance(whole, Both) and not text else (whole,)
             needs = (Need(text, part, entry.word == "then-need") for part in parts)
             found = replace(found, needs=(*found.needs, *needs))

@@ -44,7 +44,7 @@ from playground.teaching.walkthroughs.ending import (
 )
 from playground.teaching.walkthroughs.pages import PageDraft, pages_of
 from playground.teaching.walkthroughs.panes import PaneChooser
-from playground.teaching.walkthroughs.questions import place_of, question_of
+from playground.teaching.walkthroughs.questions import place_of, questions_of
 from playground.teaching.walkthroughs.stops import Position, Stop, early_captions, end_of, generated_stops, stops_at
 from playground.text import join_with_and
 
@@ -93,7 +93,7 @@ def walkthrough_of(
     variants = {design: _variant(original, settings, design) for design in designs if compares}
 
     place = place_of(scenario)
-    questions = {comment.line: question_of(comment, place) for comment in commentary.captions}
+    questions = questions_of(commentary.captions, scenario, place)
     seed = scenario.seed if seed is None else seed
     setup = Setup(scenario.drawn_for_seed(seed).spec, seed)
     title = scenario.question or scenario.name
