@@ -67,6 +67,7 @@ NO_LONGER_CONFIRMED = {
 
 FAILING = {
     *files("shrunk.toml", "*-failure.toml", "failure-*.toml", "leases.toml", "sinks.toml"),
+    "8456c2d64/failed-step.chaos",
     # These expect what happened with that release's random numbers.
     "f575810/scenarios/broker-unclean-election.toml",
     "f575810/scenarios/keeper-recipes.toml",
@@ -109,6 +110,13 @@ COMMANDS = [
     ("9145f9b33/link.txt", "replay TEXT", 0, "verdict: pass"),
     ("9145f9b33/session-link.txt", "learn TEXT --text", 0, "The write reached all three systems."),
     ("9145f9b33/session.chaos", "learn FILE --text", 0, "Five nodes run three systems."),
+    ("8456c2d64/quiz.chaos", "learn FILE --text", 0, "What happened: Yes."),
+    ("8456c2d64/quiz-link.txt", "learn TEXT --text", 0, "What happened: 2"),
+    ("8456c2d64/quiz-link.txt", "replay TEXT", 0, "verdict: pass"),
+    ("8456c2d64/session.chaos", "learn FILE --text", 0, "n3 is down. Next, it restarts, and a consumer joins."),
+    ("8456c2d64/quiz-history.jsonl", "check FILE", 0, "Linearizable"),
+    ("8456c2d64/lock-failure.json", "test lock.py FILE --jobs 1", 1, "still occurs"),
+    ("8456c2d64/topics.txt", "run FILE", 1, "audit.log"),
 ]
 """A file, a command in which FILE is its name and TEXT its content, the exit code, and a part of the output.
 
@@ -138,6 +146,9 @@ REPORTS = {
     "2e3e60308/sinks-report.json": "test ledger.py --seed 5 --patience 12s --to new.toml",
     "9145f9b33/topics-report.json": "run topics.chaos",
     "9145f9b33/sweep-report.json": "sweep plain-consumer.chaos topics.chaos --seeds 1 --jobs 1",
+    "8456c2d64/quiz-report.json": "run quiz.chaos",
+    "8456c2d64/sweep-report.json": "sweep quiz.chaos failed-step.chaos --seeds 1..2 --jobs 1",
+    "8456c2d64/topics-report.json": "run topics.txt",
 }
 """The JSON reports, each with the command that writes such a report."""
 REMOVED_FIELDS = re.compile(r"\.stats\.(elections|operations_failed)\b")
@@ -195,6 +206,11 @@ IN_CI = {
     "9145f9b33/topics-report.json",
     "9145f9b33/sweep-report.json",
     "9145f9b33/half-way/progress.csv",
+    "8456c2d64/quiz.json",
+    "8456c2d64/quiz-link.txt",
+    "8456c2d64/quiz-report.json",
+    "8456c2d64/failed-step.json",
+    "8456c2d64/lock-failure.json",
 }
 """The files that CI runs again: at least one of each release, and one of each kind."""
 
@@ -220,7 +236,7 @@ def enter(tmp_path, monkeypatch):
 
 
 def test_the_tables_cover_every_release():
-    assert len(RELEASES) >= 15
+    assert len(RELEASES) >= 16
     assert {name.partition("/")[0] for name in IN_CI & {*RECORDINGS, *SHARE_LINES}} == set(RELEASES)
     assert [name for name in (*IN_CI, *NO_LONGER_CONFIRMED, *FAILING) if not (RELEASED / name).exists()] == []
 
