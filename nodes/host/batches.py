@@ -1,7 +1,7 @@
 """A repeatable order for Trio's batches.
 
 Tasks that can run at the same moment are a batch, and Trio orders each batch at random on purpose. It has no public way
-to seed that. It does keep two private names for Hypothesis and pytest-trio, and this is the only place that uses them.
+to seed that. It does keep two private names for Hypothesis and pytest-trio, and this is the only place that sets them.
 """
 
 from __future__ import annotations

@@ -2,7 +2,7 @@
 
 Trio asks its clock how long to sleep exactly when no task can run. Only then does virtual time advance: either the
 conductor runs the agenda up to a limit, or the clock jumps to Trio's next deadline. So `trio.sleep` and timeouts work
-in virtual time in every task, and only Trio's public API is needed.
+in virtual time in every task. A task of a node reads that node's monotonic clock.
 """
 
 from __future__ import annotations
@@ -12,6 +12,9 @@ from collections.abc import Callable
 from typing import Protocol
 
 import trio
+
+from nodes.clock import MILLION, Clock
+from nodes.host.lives import CURRENT_LIFE, Life
 
 MICROSECONDS = 1_000_000
 FOREVER = 1 << 62
@@ -56,6 +59,12 @@ class Pace:
         return (at - began) / MICROSECONDS / self.speed - (self._wall() - wall)
 
 
+def time_until(reading: int, clock: Clock, now: int) -> int:
+    """Return the true time (us) until a node's clock shows `reading`. It is rounded up, so that no sleep is short."""
+    remaining = max(0, reading - clock.read(now))
+    return -(-remaining * MILLION // (MILLION + clock.ppm))
+
+
 class SteppingClock(trio.abc.Clock):
     """A clock that stands still while any task can run.
 
@@ -92,8 +101,28 @@ class SteppingClock(trio.abc.Clock):
         self._driven = driven
 
     def current_time(self) -> float:
-        """The virtual time in seconds."""
-        return max(self._seconds, (self._origin + self._driven.now) / MICROSECONDS) if self._driven else self._seconds
+        """The virtual time in seconds, as the calling task sees it."""
+        return self.time_in(CURRENT_LIFE.get())
+
+    def time_in(self, life: Life | None) -> float:
+        """Return the seconds that the tasks of `life` read. For None, that is true time."""
+        if self._driven is None:
+            return self._seconds
+        if life is not None and life.node.clock.wrong:
+            return (self._origin + life.node.clock.read(self._driven.now)) / MICROSECONDS
+        return max(self._seconds, (self._origin + self._driven.now) / MICROSECONDS)
+
+    def true_time(self, deadline: float, life: Life | None) -> float:
+        """Return the true time at which the tasks of `life` will read `deadline`, unless a fault intervenes."""
+        if self._driven is None or life is None or not life.node.clock.wrong:
+            return deadline
+        if deadline <= self.time_in(life):
+            return self.time_in(None)
+        due = round(deadline * MICROSECONDS)
+        if due / MICROSECONDS < deadline:
+            due += 1
+        now = self._driven.now
+        return (self._origin + now + time_until(due - self._origin, life.node.clock, now)) / MICROSECONDS
 
     def deadline_to_sleep_time(self, deadline: float) -> float:
         """Advance virtual time. Returns the wall seconds that Trio may sleep."""

@@ -1,7 +1,7 @@
 """The host of one world: the conductor that runs it, and a nursery for each life of a node.
 
 Only the agenda decides what happens. The conductor is a single Trio task. It runs the world without touching Trio, and
-returns to Trio only when a task is to be woken. A crash of a node cancels the nursery of its life.
+returns to Trio only when a task is to be woken. A crash of a node cancels the nursery of its life (`lives`).
 """
 
 from __future__ import annotations
@@ -14,8 +14,10 @@ from outcome import Error, Value
 from trio.lowlevel import Abort, ParkingLot, Task
 
 from algorithms.machine import Record
-from nodes.faults import Fault
-from nodes.host.clock import FOREVER, MICROSECONDS, SteppingClock
+from nodes.faults import Drift, Fault, Skew
+from nodes.host.clock import FOREVER, MICROSECONDS, SteppingClock, time_until
+from nodes.host.deadlines import follow_node_clocks
+from nodes.host.lives import CURRENT_LIFE, GATEKEEPER, LIVES, Life, starting_tasks_in
 from nodes.host.waiters import Stuck, WaitingRoom
 from nodes.node import Node
 from nodes.observation import NO_SERVICE, Booted, Crashed, Injected, Observation, Watch
@@ -30,9 +32,6 @@ IDLE_TIMEOUT = 600 * MICROSECONDS
 GRID = 1_000
 """How often `until` checks its condition, in microseconds of virtual time."""
 
-LIVES = 0
-"""The key for the start or the end of a node's life."""
-
 NEWS = -FOREVER
 """The key for the next of the onlookers."""
 
@@ -40,15 +39,18 @@ NEWS = -FOREVER
 class Host:
     """A world that Trio tasks can use. Create it with `open_host`."""
 
-    def __init__(self, world: World, nursery: trio.Nursery, idle_timeout: int) -> None:
+    def __init__(self, world: World, nursery: trio.Nursery, clock: SteppingClock, idle_timeout: int) -> None:
         self.world = world
         self.burst = BURST
         self._nursery = nursery
+        self._clock = clock
         self._idle_timeout = idle_timeout
         self._woken_at = world.now
         self._sleepers = 0
         self._room = WaitingRoom()
-        self._lives: dict[str, tuple[int, trio.Nursery]] = {}
+        self._lives: dict[str, Life] = {}
+        self._installed: list[str] = []
+        """The nodes that start a task at every boot."""
         self._conductor: Task | None = None
         self._boots = ParkingLot()
         self._onlookers: list[ParkingLot] = []
@@ -70,7 +72,28 @@ class Host:
     async def sleep(self, duration: int) -> None:
         """Wait for `duration` microseconds. Tasks that wake at one instant run one by one, in the order of calls."""
         await self._refuse_if_closed()
-        key = self._room.new_key()
+        await self._sleep(duration, self._room.new_key())
+
+    async def sleep_by_own_clock(self, duration: int) -> None:
+        """Like `sleep`, but a task of a node measures the duration with that node's monotonic clock."""
+        life = CURRENT_LIFE.get()
+        if life is None:
+            await self.sleep(duration)
+            return
+        await self._refuse_if_closed()
+        clock = life.node.clock
+        due = clock.read(self.now) + duration
+        while True:
+            key = self._room.new_key()
+            life.sleep_keys.append(key)
+            try:
+                await self._sleep(time_until(due, clock, self.now), key)
+            finally:
+                life.sleep_keys.remove(key)
+            if clock.read(self.now) >= due:
+                return
+
+    async def _sleep(self, duration: int, key: int) -> None:
         self.world.wake_at(self.world.now + duration, key)
         self._sleepers += 1
         try:
@@ -108,17 +131,28 @@ class Host:
         self.world.inject(fault)
 
     async def spawn[*Ts](self, node: str, task: Callable[[*Ts], Awaitable[object]], *args: *Ts) -> None:
-        """Start a task that belongs to the present life of `node`. The end of that life cancels it."""
+        """Start a task that belongs to the present life of `node`. The end of that life cancels it.
+
+        The task and its children follow the node's monotonic clock, and wait while the node is paused or slow.
+        """
         await self._refuse_if_closed()
         host = self.world.node(node)
         assert host.up, f"{node} is down; nothing can be started on it."
         self._follow_lives()
-        nursery = self._lives[node][1] if node in self._lives else await self._begin_life(node)
-        nursery.start_soon(task, *args)
+        life = self._lives.get(node) or await self._begin_life(node)
+        with starting_tasks_in(life):
+            life.nursery.start_soon(task, *args)
 
     def spawn_at_boot(self, node: str, task: Callable[[], Awaitable[object]]) -> None:
         """Start a task in the present life of `node`, if it is up, and in each later one."""
-        self._nursery.start_soon(self._respawn, self.world.node(node), task)
+        self._installed.append(node)
+        with starting_tasks_in(None):
+            self._nursery.start_soon(self._respawn, self.world.node(node), task)
+
+    def has_tasks(self, node: str) -> bool:
+        """Return whether `node` has a task, or will start one at its next boot."""
+        life = self._lives.get(node)
+        return node in self._installed or (life is not None and not life.is_over and bool(life.nursery.child_tasks))
 
     async def _respawn(self, node: Node, task: Callable[[], Awaitable[object]]) -> None:
         life = 0
@@ -246,27 +280,44 @@ class Host:
     # ------------------------------------------------------------ lives
 
     def observe(self, observation: Observation) -> None:
-        """Notice the start and the end of lives, if any task belongs to one."""
+        """Notice what happens to nodes, if any task belongs to one."""
         if (self._lives or self._boots) and isinstance(observation, Booted | Crashed | Injected):
             self.world.woken.append(LIVES)
+            if isinstance(observation, Injected) and isinstance(observation.fault, Skew | Drift):
+                self._wake_sleepers(observation.fault.node)
 
-    async def _begin_life(self, node: str) -> trio.Nursery:
+    def _wake_sleepers(self, node: str) -> None:
+        """Have the tasks in `sleep_by_own_clock` compute their remaining time again."""
+        if node in self._lives:
+            self.world.woken.extend(self._lives[node].sleep_keys)
+
+    async def _begin_life(self, node: str) -> Life:
         """Open the nursery of the present life. Meanwhile another task may have done so, or the life may have ended."""
-        life = self.world.node(node).life
-        ours = await self._nursery.start(_live)
-        _, nursery = self._lives.setdefault(node, (life, ours))
-        if nursery is not ours:
-            ours.cancel_scope.cancel()
+        follow_node_clocks(self._clock)
+        trio.lowlevel.add_instrument(GATEKEEPER)
+        ours = Life(self.world, self.world.node(node))
+        with starting_tasks_in(None):
+            ours.nursery = await self._nursery.start(_live)
+        life = self._lives.setdefault(node, ours)
+        if life is not ours:
+            ours.cancel()
         self._follow_lives()
-        return nursery
+        return life
 
     def _follow_lives(self) -> None:
-        """Cancel the nurseries of the lives that have ended."""
-        for name, (life, nursery) in list(self._lives.items()):
-            node = self.world.node(name)
-            if not node.up or life != node.life:
-                nursery.cancel_scope.cancel()
+        """Cancel the lives that have ended, and let the tasks of the others continue if they can."""
+        for name, life in list(self._lives.items()):
+            if life.is_over:
+                life.cancel()
                 del self._lives[name]
+            else:
+                life.follow_node()
+
+    def cancel_tasks(self) -> None:
+        """Cancel the conductor and the tasks of all nodes, including paused ones."""
+        self._nursery.cancel_scope.cancel()
+        for life in self._lives.values():
+            life.cancel()
 
 
 async def _live(task_status: trio.TaskStatus[trio.Nursery]) -> None:
@@ -287,14 +338,14 @@ async def open_host(world: World, idle_timeout: int = IDLE_TIMEOUT) -> AsyncIter
     assert clock.free, "One cluster at a time can live on one clock."
     try:
         async with trio.open_nursery() as nursery:
-            host = Host(world, nursery, idle_timeout)
+            host = Host(world, nursery, clock, idle_timeout)
             clock.attach(host)
             world.add_observer(Watch(host.observe, NO_SERVICE))
             nursery.start_soon(host.conduct_for_ever)
             try:
                 yield host
             finally:
-                nursery.cancel_scope.cancel()
+                host.cancel_tasks()
     except BaseExceptionGroup as group:
         error = _only(group)
         raise error from error.__cause__
