@@ -76,11 +76,11 @@ promised-names: $(VENV)/.installed
 
 # After a change that is meant to change the screen. Four of the snapshots are the manual's pictures.
 pictures: $(VENV)/.installed-test
-	$(BIN)/python -m pytest --quiet -m "" tests/tui/test_screen_snapshots.py --snapshot-update
-	cp tests/tui/__snapshots__/test_screen_snapshots/*dashboard-120x36*.svg docs/screen.svg
-	cp tests/tui/__snapshots__/test_screen_snapshots/*lesson-120x36*.svg docs/lesson.svg
-	cp tests/tui/__snapshots__/test_screen_snapshots/*violation-120x36*.svg docs/guide/violation.svg
-	cp tests/tui/__snapshots__/test_screen_snapshots/*own-120x36*.svg docs/own-raft.svg
+	$(BIN)/python -m pytest --quiet -m "" tests/tui/test_screen_snapshots.py --accept
+	cp tests/tui/snapshots/dashboard-120x36.svg docs/screen.svg
+	cp tests/tui/snapshots/lesson-120x36.svg docs/lesson.svg
+	cp tests/tui/snapshots/violation-120x36.svg docs/guide/violation.svg
+	cp tests/tui/snapshots/own-120x36.svg docs/own-raft.svg
 
 # The README's moving picture of the tour.
 animation: $(VENV)/.installed
@@ -153,7 +153,7 @@ $(VENV)/.installed-install: $(VENV)/.made pyproject.toml constraints.txt
 # Without npm, the tests of KafkaJS are skipped.
 $(CLIENTS)/.installed: $(VENV)/.installed-install
 	$(BIN)/python -m uv venv --clear --seed --python 3.14 $(CLIENTS)
-	$(CLIENTS)/bin/python -m pip install --quiet quixstreams==3.28.1
+	$(CLIENTS)/bin/python -m pip install --quiet quixstreams==3.28.2
 	-npm install --silent --prefix $(CLIENTS) kafkajs@2.2.4
 	@touch $@
 

@@ -51,7 +51,7 @@ collect_ignore = {"linux": [], "win32": NEED_LINUX + NEED_UNIX}.get(sys.platform
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
-    parser.addoption("--accept", action="store_true", help="rewrite the expected part of every transcript")
+    parser.addoption("--accept", action="store_true", help="rewrite the expected transcripts and screenshots")
 
 
 def pytest_configure(config: pytest.Config) -> None:

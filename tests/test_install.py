@@ -36,7 +36,6 @@ MADE = (
     "*.egg-info",
     "build",
     "dist",
-    "snapshot_report.html",
 )
 """What lies in a working copy and is no part of the source."""
 

@@ -6,7 +6,6 @@ Tests with Textual's pilot are asyncio coroutines. They are run here, because a 
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Iterator
 from inspect import iscoroutinefunction
 from pathlib import Path
 
@@ -49,16 +48,6 @@ def _nothing_depends_on_real_time(request: pytest.FixtureRequest, monkeypatch: p
 @pytest.fixture(autouse=True)
 def _small_apps_have_the_same_stylesheet(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("textual.app.Stylesheet", QuickStylesheet)
-
-
-@pytest.hookimpl(wrapper=True)
-def pytest_sessionfinish(session: pytest.Session) -> Iterator[None]:
-    """Syrupy compares each snapshot that was not used with every test of the run, so it gets only those with one."""
-    syrupy = session.config._syrupy
-    syrupy._collected_items = {each for each in syrupy._collected_items if "snapshot" in each.fixturenames}
-    names = {each.nodeid for each in syrupy._collected_items}
-    syrupy._selected_items = {name: status for name, status in syrupy._selected_items.items() if name in names}
-    return (yield)
 
 
 @pytest.hookimpl(tryfirst=True)

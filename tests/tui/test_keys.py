@@ -126,7 +126,7 @@ async def test_escape_gives_back_a_tile_that_was_taken_and_leaves_the_presenters
         assert not presenting.is_on
 
 
-@pytest.mark.parametrize(("typed", "meant"), zip("чЧРБЖχΗς：？ｘ３　《é", "xXH<:xHw:?x3 <é", strict=True))
+@pytest.mark.parametrize(("typed", "meant"), list(zip("чЧРБЖχΗς：？ｘ３　《é", "xXH<:xHw:?x3 <é", strict=True)))
 def test_a_key_of_another_layout_is_the_key_in_its_place(typed, meant):
     assert in_latin(typed) == meant
 

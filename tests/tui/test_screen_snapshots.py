@@ -1,7 +1,7 @@
 """Snapshots of each screen at the three sizes, during an election.
 
 There is only one moment of each, because painters are tested by their text. Accept an intended change with `make
-pictures`, after viewing the report.
+pictures`, after viewing the two images that the failure names.
 """
 
 from __future__ import annotations
@@ -9,12 +9,13 @@ from __future__ import annotations
 import re
 from collections.abc import Callable
 from math import inf
+from pathlib import Path
 
 import msgspec
 import pytest
 from helpers.screen.own_raft import own_raft
 from helpers.screen.piloting import main_screen, newcomer, press
-from pytest_textual_snapshot import SVGImageExtension
+from textual.pilot import Pilot
 
 from playground.model.spec import Spec
 from playground.model.workload import KvWorkload
@@ -157,18 +158,36 @@ CASES = [
 ]
 
 
-@pytest.fixture(autouse=True)
-def _any_number_of_checks(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Nearly every picture has that number in its header, so a new check would outdate them all."""
-    count = re.compile(r"\d+(?=&#160;checks&#160;pass)")
+SNAPSHOTS = Path(__file__).with_name("snapshots")
+RANDOM_ID = re.compile(r"(?<=\bterminal-)\d+-")
+"""Rich puts it into the names of an image's styles."""
+NUMBER_OF_CHECKS = re.compile(r"\d+(?=&#160;checks&#160;pass)")
+"""Nearly every picture has that number in its header, so a new check would outdate them all."""
 
-    def matches(_: object, *, serialized_data: str, snapshot_data: str) -> bool:
-        return count.sub("", serialized_data) == count.sub("", snapshot_data)
 
-    monkeypatch.setattr(SVGImageExtension, "matches", matches)
+def screenshot(screen: str, size: tuple[int, int]) -> str:
+    """Open a screen without a terminal, and return it as SVG."""
+    new_app, keys = SCREENS[screen]
+    app = new_app()
+    images = []
+
+    async def take(pilot: Pilot) -> None:
+        await press(pilot, *keys)
+        await pilot.pause()
+        await pilot.wait_for_scheduled_animations()
+        images.append(app.export_screenshot(simplify=True))
+        app.exit()
+
+    app.run(headless=True, auto_pilot=take, size=size)
+    (image,) = images
+    return RANDOM_ID.sub("", image)
 
 
 @pytest.mark.parametrize(("screen", "size"), CASES)
-def test_a_screen_looks_as_it_did(screen: str, size: tuple[int, int], snap_compare: Callable[..., bool]) -> None:
-    app, keys = SCREENS[screen]
-    assert snap_compare(app(), run_before=lambda pilot: press(pilot, *keys), terminal_size=size)
+def test_a_screen_looks_as_it_did(screen: str, size: tuple[int, int], tmp_path: Path, pytestconfig) -> None:
+    stored = SNAPSHOTS / f"{screen}-{size[0]}x{size[1]}.svg"
+    image = screenshot(screen, size)
+    taken = stored if pytestconfig.getoption("accept") else tmp_path / stored.name
+    taken.write_text(image, encoding="utf-8", newline="\n")
+    is_same = NUMBER_OF_CHECKS.sub("", image) == NUMBER_OF_CHECKS.sub("", stored.read_text(encoding="utf-8"))
+    assert is_same, f"{taken} differs from {stored}"

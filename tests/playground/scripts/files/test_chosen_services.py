@@ -19,7 +19,7 @@ def toml(cluster, services, more=""):
     return read_scenario(text, "t", "t")
 
 
-@pytest.mark.parametrize("services", permutations(["raft", "ring", "broker"]), ids="-".join)
+@pytest.mark.parametrize("services", list(permutations(["raft", "ring", "broker"])), ids="-".join)
 @pytest.mark.parametrize(("key", "having"), [("delete", ["ring"]), ("put", ["raft", "ring"]), ("produce", ["broker"])])
 def test_a_workload_setting_goes_to_the_first_service_that_has_it(services, key, having):
     first = next(name for name in services if name in having)
