@@ -223,7 +223,7 @@ def words_for(default: object) -> set[str]:
     [
         ("[workload]", WorkloadSpec, ("n", "r", "w")),
         ("[chaos]", Chaos, ("kinds", "like", "nemesis", "stated", "varied", "fitted", "is_served", "ends_in_disorder")),
-        ("[expect]", Expectations, ("tabulates_loss", "conditions", "needs_property")),
+        ("[expect]", Expectations, ("conditions", "needs_property")),
     ],
 )
 def test_the_settings_of_runs_are_listed_with_their_defaults(

@@ -170,10 +170,11 @@ def unjudged(source: Recording | Scenario) -> tuple[Recording, RunRecord]:
     """Run once, and return the recording and the record. Nothing is expected of the run, so it always passes."""
     plant = source.plant if isinstance(source, Recording) else None
     if isinstance(source, Scenario):
-        source = replace(source, expect=Expectations(source.expect.settle, tabulates_loss=True))
+        source = replace(source, expect=Expectations(source.expect.settle))
     with with_bug(plant), Run.guarded(source) as run:
         record = run.with_overview(run.play().result())
         figures = record.figures or run.figures()
     checks = tuple(replace(check, verdict="pass", found=check.found or check.verdict) for check in record.checks)
+    by_design = tuple(replace(finding, is_accepted=True, tolerated=()) for finding in record.by_design)
     recording = source if isinstance(source, Recording) else run.recording
-    return recording, replace(record, figures=figures, checks=checks, verdict="pass")
+    return recording, replace(record, figures=figures, checks=checks, by_design=by_design, verdict="pass")

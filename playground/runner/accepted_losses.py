@@ -1,12 +1,11 @@
 """Decides whether a scenario accepts the loss of acknowledged writes that a documented weakness has caused.
 
 A script tolerates a system's other weaknesses, such as stale reads, without being told to. A loss must be accepted in
-one of three ways:
+one of two ways:
 
 - `may_fail` names the check that reports the loss.
 - A step requires the loss or sets a limit for it, as in `expect lost-writes() > 0`, `expect lost-writes() <= 20` or
   `expect broken(lost-write)`.
-- The run is part of a comparison, whose table reports the loss.
 """
 
 import operator
@@ -50,7 +49,7 @@ class _LossCondition(NamedTuple):
 
 def accepts_loss(scenario: Scenario, check: CheckResult) -> bool:
     """Return whether the scenario accepts the lost writes that this failed check reports."""
-    if scenario.expect.tabulates_loss or check.name in scenario.expect.may_fail:
+    if check.name in scenario.expect.may_fail:
         return True
     conditions = list(required_conditions(scenario))
     if any(_name_asked(condition, "broken") == check.name for condition in conditions):

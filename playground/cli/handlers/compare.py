@@ -280,7 +280,6 @@ def _under(scenario: Scenario, settings: Sequence[str], design: Design) -> Scena
     scenario = edited(scenario, (*settings, *design), where)
     if design:
         refuse_too_few_nodes(scenario, where)
-        scenario = replace(scenario, expect=replace(scenario.expect, tabulates_loss=True))
     refuse_unknown_checks(scenario)
     return scenario
 

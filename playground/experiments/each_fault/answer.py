@@ -14,7 +14,7 @@ from playground.experiments.each_fault.table import (
 from playground.experiments.sweeps import SeedResult
 from playground.health import MissingResource, Work
 from playground.model import Spec
-from playground.record import STEPS
+from playground.record import LOST, STEPS, harm_of_check
 from playground.scripts.files import ISOLATE, KILL, NO_FAULT, PAUSE, SHUT_DOWN, SingleFault
 from playground.text import join_with_and, lasting
 
@@ -34,8 +34,8 @@ class Survey:
         ]
         self.harmful = [effect for effect in self.effects if effect.is_harmful]
         self.undecided = [effect for effect in self.effects if effect.is_undecided]
-        self.failed = {fault: run for fault, own in results.items() for run in reversed(own) if run.checks}
-        """For each fault under which a check or a step has not passed: the first such run."""
+        self.failed = {fault: run for fault, own in results.items() for run in reversed(own) if failed_checks(run)}
+        """For each fault that has `failed_checks`: the first such run."""
         self.has_several = len({effect.service for effect in self.effects}) > 1
 
     @property
@@ -155,8 +155,16 @@ def with_same_targets(faults: Collection[SingleFault]) -> list[list[SingleFault]
     return [[fault for own in kinds for fault in own] for kinds in groups]
 
 
+def failed_checks(run: SeedResult) -> list[str]:
+    """Return the checks that have not passed, except for a weakness's lost writes, which the table counts."""
+    record = run.details.record
+    losing = [finding for finding in record.by_design if LOST in finding.harm]
+    counted = {name for finding in losing for name in finding.checks if harm_of_check(name) == LOST}
+    return [name for name in run.checks.split() if name not in counted]
+
+
 def what_fails(run: SeedResult) -> str:
     """The first check that has not passed, as a clause."""
-    check = run.checks.split()[0]
+    check = failed_checks(run)[0]
     subject = "a line of the script" if check == STEPS else f"the check `{check}`"
     return f"{subject} {'is undecided' if run.details.is_undecided else 'fails'}"

@@ -7,8 +7,7 @@ from typing import Any, NamedTuple
 
 from playground.cluster import StepWarning
 from playground.config import parts_of
-from playground.experiments.compare import complaints_of
-from playground.experiments.each_fault.answer import NOUNS, Survey, what_fails, with_same_targets
+from playground.experiments.each_fault.answer import NOUNS, Survey, failed_checks, what_fails, with_same_targets
 from playground.experiments.each_fault.by_topic import topic_sentences
 from playground.experiments.each_fault.effects import Effect
 from playground.experiments.each_fault.table import (
@@ -28,7 +27,7 @@ from playground.io import visible
 from playground.language import write_step
 from playground.model import Line
 from playground.record import LOST, of_requests
-from playground.report import assumption_list
+from playground.report import assumption_list, complaint_of
 from playground.runner import CLIENT_LINKS, first_of_each_topic
 from playground.scripts.files import ISOLATE, KILL, NO_FAULT, fault_duration
 from playground.system_api import system_of
@@ -162,7 +161,8 @@ class FaultReport:
         yield from topic_sentences(survey.effects)
         if survey.failed:
             fault, run = next(iter(survey.failed.items()))
-            yield visible(f"{faults_in_words([fault], survey.tried)}: {complaints_of(run.details.record)[0]}")
+            check = next(check for check in run.details.record.checks if check.name == failed_checks(run)[0])
+            yield visible(f"{faults_in_words([fault], survey.tried)}: {complaint_of(check)}")
         if spared := survey.spared(Work.WRITES) or survey.spared(Work.READS):
             places = list(dict.fromkeys(fault.place for fault in spared))
             yield f"Losing {either(places)} is tolerated only because of the replica placement."

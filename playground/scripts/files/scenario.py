@@ -141,8 +141,6 @@ class Expectations(Record, frozen=True):
     because: str = ""
     shows: tuple[str, ...] = ()
     """The checks that the scenario is about. A brief report shows their results even if they pass."""
-    tabulates_loss: bool = False
-    """Whether the run is part of a comparison, which reports the writes that a weakness loses instead of failing."""
     conditions: tuple[Condition, ...] = ()
     """What the steps require, some of which may accept a loss. A replay has no steps; see `expectations_for_replay`."""
     needs_property: bool = True

@@ -9,7 +9,7 @@ from typing import Any, NamedTuple
 
 from msgspec.structs import replace
 
-from playground.language import parse_step
+from playground.language import parse_condition, parse_step
 from playground.language.validity import ADD_NODE, REMOVE_NODE
 from playground.model.requests import verb_of
 from playground.model.steps import commands_in
@@ -18,6 +18,8 @@ from playground.scripts.files.scenario import Scenario, load
 
 FOLDER = Path(__file__).with_name("experiments")
 SYSTEM_OF = {"raft": "etcd", "broker": "kafka", "ring": "cassandra", "keeper": "zookeeper"}
+ANY_LOSS = parse_condition("lost-writes() >= 0")
+"""Accepts the writes that a documented weakness loses."""
 Settings = dict[str, Any]
 
 
@@ -57,7 +59,7 @@ class Experiment(NamedTuple):
         Lost writes are one of the compared figures, so they do not fail the run.
         """
         scenario = load(str(self.file))
-        return replace(scenario, expect=replace(scenario.expect, tabulates_loss=True))
+        return replace(scenario, expect=replace(scenario.expect, conditions=(ANY_LOSS,)))
 
 
 def read_experiment(file: Path) -> Experiment:

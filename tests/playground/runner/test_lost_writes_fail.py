@@ -3,6 +3,7 @@
 import json
 import re
 from pathlib import Path
+from xml.etree import ElementTree
 
 import pytest
 import trio
@@ -155,11 +156,27 @@ def test_the_page_of_a_recording_has_the_verdict_of_its_script(script, verdict):
 
 
 @pytest.mark.slow
-def test_a_comparison_tabulates_the_loss():
-    ran = command("run", BROKER + ISOLATION, "--compare", "acks=1,all", "--seeds", 1, "--jobs", 1)
-    assert ran.code == 0, ran.both
-    assert ran.out.startswith("!")
+@pytest.mark.parametrize(("header", "code", "sign"), [("", 1, "✗"), ("set expect.may_fail=lost-write\n", 0, "!")])
+def test_a_comparison_tabulates_the_loss_and_fails_unless_it_is_accepted(header, code, sign):
+    ran = command("run", header + BROKER + ISOLATION, "--compare", "acks=1,all", "--seeds", 1, "--jobs", 1)
+    assert (ran.code, ran.out[0]) == (code, sign), ran.both
     assert re.search(r"lost writes +[1-9]", ran.out)
+
+
+@pytest.mark.slow
+def test_junit_gives_each_configuration_the_verdict_of_a_single_run():
+    script = f"compare acks=1,all\n{BROKER}{ISOLATION}"
+    command("run", script, "--seeds", 1, "--jobs", 1, "--junit", "report.xml")
+    failures = [int(suite.get("failures")) for suite in ElementTree.parse("report.xml").iter("testsuite")]
+    assert failures == [command("run", script, "--set", f"acks={acks}").code for acks in ("1", "all")] == [1, 0]
+
+
+@pytest.mark.slow
+def test_diff_reports_a_loss_without_a_verdict():
+    ran = command("diff", BROKER + ISOLATION, "--set", "acks=1", "--seeds", 1, "--jobs", 1)
+    assert re.search(r"lost writes +0 +[1-9]", ran.out), ran.both
+    assert "may_fail" not in ran.out
+    assert "✗" not in ran.out
 
 
 @pytest.mark.slow
