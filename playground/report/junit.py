@@ -2,6 +2,7 @@
 
 import os
 import re
+from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from html import escape
@@ -85,7 +86,7 @@ def suite_of(result: RunRecord, seconds: float) -> Suite:
         properties |= {f"{service}.{name}": value for name, value in _properties(figures, outages).items()}
     failures = verdicts.count("fail")
     errors = verdicts.count("unknown")
-    return Suite(result.scenario, len(cases), failures, errors, seconds, cases, properties)
+    return Suite(result.typed or result.scenario, len(cases), failures, errors, seconds, cases, properties)
 
 
 def _cases_of(check: CheckResult, result: RunRecord) -> Iterator[Case]:
@@ -137,14 +138,21 @@ def _extent(outage: Period | Outage, noun: str) -> str:
 
 
 def as_junit_xml(suites: Sequence[Suite]) -> Iterator[bytes]:
-    """The file piece by piece, in the dialect of pytest, which Jenkins, GitLab and GitHub's actions read."""
+    """Yield the file piece by piece, in the dialect of pytest, which Jenkins, GitLab and GitHub's actions read.
+
+    No two cases have the same suite and name, because GitLab shows only one of them, and so may hide a failure.
+    """
     yield f'<?xml version="1.0" encoding="utf-8"?>\n<testsuites name="playground" {_numbers(suites)}>\n'.encode()
+    suite_names = Counter[str]()
     for suite in suites:
-        yield f'<testsuite name="{_xml(suite.name)}" {_numbers([suite])} skipped="0">\n'.encode()
+        suite_name = _unique(_xml(suite.name), suite_names)
+        yield f'<testsuite name="{suite_name}" {_numbers([suite])} skipped="0">\n'.encode()
         if suite.properties:
             pairs = (f'name="{_xml(name)}" value="{_xml(str(value))}"' for name, value in suite.properties.items())
             yield f"<properties>{''.join(f'<property {pair}/>' for pair in pairs)}</properties>\n".encode()
-        yield from (_element(suite.name, case).encode() for case in suite.cases)
+        case_names = Counter[str]()
+        for case in suite.cases:
+            yield _element(suite_name, _unique(_xml(case.name), case_names), case).encode()
         yield b"</testsuite>\n"
     yield b"</testsuites>\n"
 
@@ -154,8 +162,15 @@ def _numbers(suites: Sequence[Suite]) -> str:
     return f'{" ".join(counts)} time="{sum(suite.seconds for suite in suites):.3f}"'
 
 
-def _element(suite: str, case: Case) -> str:
-    opening = f'<testcase classname="{_xml(suite)}" name="{_xml(case.name)}" time="{case.seconds:.3f}"'
+def _unique(name: str, uses: Counter[str]) -> str:
+    """Return the name, with a number such as `(2)` if it is among the `uses` so far, and count this use."""
+    uses[name] += 1
+    return name if uses[name] == 1 else _unique(f"{name} ({uses[name]})", uses)
+
+
+def _element(suite_name: str, case_name: str, case: Case) -> str:
+    """Format a case under these names, which are already escaped."""
+    opening = f'<testcase classname="{suite_name}" name="{case_name}" time="{case.seconds:.3f}"'
     if case.verdict == "pass":
         output = f"<system-out>{_xml(case.output)}</system-out>"
         return f"{opening}>{output}</testcase>\n" if case.output else f"{opening}/>\n"

@@ -79,4 +79,5 @@ class RealCluster:
         repeat = f"playground run {self._argument or '-'}"
         cases = [Case(*case, repeat) for case in self._assessed.cases()]
         verdicts = [case.verdict for case in cases]
-        return Suite(self._name, len(cases), verdicts.count("fail"), verdicts.count("unknown"), self._seconds, cases)
+        name = self._argument or self._name
+        return Suite(name, len(cases), verdicts.count("fail"), verdicts.count("unknown"), self._seconds, cases)
