@@ -19,12 +19,15 @@ from typing import Any, ClassVar, NamedTuple
 
 from msgspec.structs import replace
 
+from algorithms.machine import Record
 from playground.health.cause_words import in_words
 from playground.health.causes import HIGHER_TERM, NO_SPACE, REMOVED, Cause, Missing, Reason, missing_among
+from playground.health.member_changes import ChangeStage, ChangeStatus
 from playground.health.servers import Servers
 from playground.health.state import WHOLE, Leader, ServiceState
 from playground.health.unavailability import MissingResource, Unavailability, Work
 from playground.health.values import HEADLINE, Health, Offer, Status
+from playground.model import names_in, nodes_of, verb_of
 from playground.text import join_with_and, lasting, they
 
 Quorums = tuple[tuple[tuple[str, ...], int], ...]
@@ -206,6 +209,23 @@ class ElectionState(ServiceState):
     def voters(self) -> tuple[str, ...]:
         """The servers in any group of the `quorums`, including those that are down."""
         return _names_in(self.quorums)
+
+    def change_status(self, request: Record) -> ChangeStatus | None:
+        """Return whether the voters or the leader are as requested. Without a leader, no configuration is certain."""
+        if not self.leader:
+            return None
+        named = set(names_in(nodes_of(request)))
+        voters = set(self.voters)
+        is_done_by_verb = {
+            "members": named == voters,
+            "add node": named <= voters,
+            "remove node": named.isdisjoint(voters),
+            "transfer": self.leader in named,
+        }
+        is_done = is_done_by_verb.get(verb_of(request))
+        if is_done is None:
+            return None
+        return ChangeStatus(ChangeStage.DONE if is_done else ChangeStage.ABSENT)
 
     def has_quorum(self, names: Collection[str]) -> bool:
         """Return whether the running servers among `names` are enough to win an election, ignoring cut links."""

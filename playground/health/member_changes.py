@@ -25,7 +25,7 @@ class Caveat(NamedTuple):
 
 
 class ChangeStage(Enum):
-    """How far a requested membership change has come."""
+    """How far a requested change, such as one of members or replicas, has come."""
 
     ABSENT = auto()
     MOVING = auto()
@@ -35,7 +35,7 @@ class ChangeStage(Enum):
 
 
 class ChangeStatus(NamedTuple):
-    """The stage of one membership change. `reason` is a clause on why it is blocked or was rolled back."""
+    """The stage of one change. `reason` is a clause on why it is blocked or was rolled back."""
 
     stage: ChangeStage
     reason: str = ""

@@ -551,7 +551,7 @@ class ServiceState:
         return None
 
     def change_status(self, request: Record) -> ChangeStatus | None:
-        """Return how far a resolved request with one of `moving_verbs` has come; None if that is unknown."""
+        """Return how far a resolved administrative request has come; None if that is unknown."""
         return None
 
     @property

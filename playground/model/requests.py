@@ -55,6 +55,8 @@ class Request(NamedTuple):
     """Whether `it` means the nodes of `nodes` afterwards."""
     makes_node: bool = False
     """Whether the node is created if it does not exist."""
+    is_administrative: bool = False
+    """Whether it is an operator's change to the cluster. Its step then fails unless the change takes effect."""
     picks_client: bool = False
     """Whether `Requests.resolve` chooses the client if the command names none."""
     read_in: Callable[[Any, Any], Record] | None = None

@@ -324,14 +324,17 @@ class Cluster(TypedFaults):
             await self.host.sleep(at - self.world.now)
             self._blocks.advance(script)
         if all(claim.held for claim in script.claims):
-            await self._await_rejections(script)
+            await self._await_responses(script)
         if wrong := [claim for claim in script.checked_claims() if not claim.held]:
             raise AssertionError(failed_steps(wrong, "do")[0])
 
-    async def _await_rejections(self, script: Script) -> None:
-        """Wait for the requests that are marked `refused`. A script checks those only after its recovery phase."""
+    async def _await_responses(self, script: Script) -> None:
+        """Wait for administrative commands, and for requests that are marked `refused`, whose steps depend on them."""
         answers = self.session.answers
-        request_ids = [request.request_id for request in script.asked if request.refused]
+        request_ids = [
+            *script.changes.request_ids,
+            *(request.request_id for request in script.asked if request.refused),
+        ]
 
         def have_ended() -> bool:
             answers.copy_outcomes_from(self.world)
@@ -339,6 +342,7 @@ class Cluster(TypedFaults):
 
         with suppress(TimeoutError):  # A request that is still pending fails its step.
             await self.host.until(have_ended, LONGEST_WAIT + time_to_settle(self.session.spec, SETTLE))
+        script.fail_changes_beside()
 
     @overload
     def ask(self, question: str) -> Any: ...

@@ -7,7 +7,8 @@ which it wants to resume. So `yield script.now + delay` reads as "sleep for `del
 Actions come from three places, which differ in how strictly they are checked:
 
     the script's sequence   An impossible command fails its step, and the outcomes of requests are checked.
-    loops and triggers      An impossible command is skipped, and the report remarks on it.
+    loops and triggers      An impossible command is skipped, and the report remarks on it. An administrative command
+                            that does not take effect fails its step.
     random faults           An impossible command is skipped and counted.
 
 A chaos script runs under `spec.script_rules`, which make it wait where a person at the dashboard would: for a leader to
@@ -40,7 +41,9 @@ from playground.io import BadInput
 from playground.language import IT, NoLeader, bind, parse, resolve_command
 from playground.model import (
     Ask,
+    Changes,
     Command,
+    Every,
     Group,
     Line,
     Named,
@@ -54,6 +57,7 @@ from playground.model import (
 )
 from playground.scripts.steps.claims import claim, refusal_remedy, with_remedy
 from playground.scripts.steps.request_outcomes import StepRequest
+from playground.scripts.steps.requested_changes import is_administrative
 from playground.scripts.steps.saved_steps import is_recorded_request
 from playground.scripts.steps.state import GRID, LONGEST_WAIT, ScriptState, Thread
 
@@ -172,14 +176,32 @@ def _carry_out(
     leaving: Collection[str] = (),
 ) -> tuple[Done, Thread | None]:
     """Give one command to the session. Returns what was done and, if it has a duration, the thread that undoes it."""
-    if not moving_service(script.session, action.command):
+    if not is_administrative(action.command):
         return _give(script, action, names, line, leaving)
 
     script.changes.update(script.session)
+    requests = script.session.answers.requests
+    earlier = len(requests)
     done, undo = _give(script, action, names, line, leaving)
-    if done.request_id is not None:
-        script.changes.supersede(script.session, done.request_id)
+    sent = list(requests)[earlier:]
+    if line is None or not sent or not _must_take_effect(script, line, action.command):
+        return done, undo
+
+    if done.request_id is None and len(sent) > 1:  # An `add node` that no service takes part in can still move data.
+        done = replace(done, request_id=sent[0])
+    script.changes.add(sent)
+    if isinstance(line.step, Every | Changes) and not action.refused:
+        script.changes_beside[sent[0]] = line
     return done, undo
+
+
+def _must_take_effect(script: ScriptState, line: Line, command: Command) -> bool:
+    """Return whether an administrative command fails its step unless it takes effect.
+
+    A step that was saved from a run repeats what happened there, which may be a timeout under random faults.
+    """
+    is_saved = script.is_saved_session or is_recorded_request(line)
+    return not is_saved or bool(moving_service(script.session, command))
 
 
 def _give(
@@ -276,7 +298,6 @@ def _track_outcome(script: ScriptState, line: Line, action: StepAction, done: Do
             remedy=refusal_remedy(line, action),
         )
         script.asked.append(request)
-        script.changes.add(script.session, done.request_id)
     elif action.refused:
         claim(script, line, held=False, detail="it was not rejected")
 

@@ -29,8 +29,8 @@ from playground.model import (
     is_several,
 )
 from playground.scripts.conditions import calls_in, causes_behind, explain_impossible
-from playground.scripts.steps.member_changes import change_complaint
 from playground.scripts.steps.request_outcomes import StepRequest, complaint
+from playground.scripts.steps.requested_changes import change_complaint
 from playground.scripts.steps.state import LONGEST_WAIT, ScriptState
 
 MOST_NAMED = 1_000

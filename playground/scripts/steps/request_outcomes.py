@@ -2,7 +2,9 @@
 
 A refused request fails the scenario, unless its step says `refused` or an expectation asks for its `answer()`. A step
 that says `refused` fails if the request succeeds. An unknown outcome fails nothing, but is reported. Nor does a write
-that was turned away for as long as its client tried. `member_changes` has stricter rules for changes of a ring.
+that was turned away for as long as its client tried.
+
+`requested_changes` is stricter with administrative commands.
 """
 
 from algorithms.hindsight import TurnedAway

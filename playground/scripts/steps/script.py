@@ -52,7 +52,7 @@ from playground.model import (
 from playground.nemesis import ObservingFaults
 from playground.scripts.conditions import Inquiry
 from playground.scripts.steps.actions import act, excuse_pending_requests, until_answered
-from playground.scripts.steps.claims import claim, with_requests
+from playground.scripts.steps.claims import claim, with_remedy, with_requests
 from playground.scripts.steps.expect_and_wait import expect, expect_for, sometimes, wait_until
 from playground.scripts.steps.loops_and_triggers import play_schedule, repeat, watch
 from playground.scripts.steps.request_outcomes import not_done
@@ -292,8 +292,11 @@ class Script(ScriptState):
                 claim(self, line, held=False, detail="the trigger never fired")
 
     def end_member_changes(self) -> None:
-        """Establish which membership changes are blocked. Call this at the last step, before the faults are healed."""
-        self.changes.update(self.session, is_last_step=True)
+        """Establish which changes have not happened. Call this at the last step, before the faults are healed."""
+        if self.has_random_faults:
+            return
+        self.changes.end(self.session)
+        self.fail_changes_beside()
         for request in self.asked:
             if not (request.refused and request.request_id in self.changes):
                 continue
@@ -301,6 +304,16 @@ class Script(ScriptState):
             setback = self.changes.setback(self.session, request.request_id)
             if setback is not None and setback.had_begun:
                 self.step_warnings.note(request.line, "failed change", f"as expected, {setback.reason}")
+
+    def fail_changes_beside(self) -> None:
+        """Fail each loop or trigger once if any of the changes that it has requested has not happened."""
+        failed: set[int] = set()
+        for request_id, line in self.changes_beside.items():
+            setback = self.changes.setback(self.session, request_id)
+            if setback is not None and line.number not in failed:
+                failed.add(line.number)
+                detail = with_remedy(setback.reason, 'To accept this outcome, put "refused" after the command')
+                claim(self, line, held=False, detail=detail)
 
     def reconsider(self, line: Line) -> None:
         """Evaluate an `expect` again after all faults have been healed, and add a failed claim if it no longer holds.

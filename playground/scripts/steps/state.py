@@ -14,8 +14,8 @@ from playground.record import ReportBlock
 from playground.scripts.conditions import Bound, Inquiry, answers_to, calls_in, explain_answers, holds, named
 from playground.scripts.steps.evaluated_steps import EvaluatedStep, open_questions
 from playground.scripts.steps.follow import FollowedCommand
-from playground.scripts.steps.member_changes import MemberChanges
 from playground.scripts.steps.request_outcomes import StepRequest
+from playground.scripts.steps.requested_changes import RequestedChanges
 from playground.scripts.steps.saved_steps import is_saved_session
 
 if TYPE_CHECKING:
@@ -85,7 +85,7 @@ class ScriptState:
         self.killed_by_chaos: dict[Who, bool] = {}
         """By node: whether it is down because of a random fault. No step is to blame if it refuses a request."""
         self.has_random_faults = False
-        """Whether a random fault has struck. No step is to blame if its membership change fails after that."""
+        """Whether a random fault has struck. No step is to blame if its administrative command fails after that."""
         self.own_faults = Counter[str]()
         """By kind: how many of the systems' own faults have begun."""
 
@@ -94,8 +94,10 @@ class ScriptState:
         """One for each `wait until` and `expect`, and one for each step that could not be carried out."""
         self.asked: list[StepRequest] = []
         """The client requests of the steps, without those of the fault schedule."""
-        self.changes = MemberChanges()
-        """The membership changes that the steps have requested, and whether they have happened."""
+        self.changes = RequestedChanges()
+        """The changes that the steps have requested, such as those of members, and whether they have happened."""
+        self.changes_beside: dict[int, Line] = {}
+        """By request id: the loop or trigger that has requested one of the `changes`."""
         self.sometimes: dict[str, bool] = {}
         """Whether the condition of each `sometimes` step has held so far, by the step's text."""
         self.shown: list[ReportBlock] = []

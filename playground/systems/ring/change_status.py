@@ -58,9 +58,9 @@ def _node_marked_down(state: ObservedRing) -> Obstacle | None:
 
 
 def status_of(state: ObservedRing, request: Record) -> ChangeStatus | None:
-    """Return how far a resolved membership change has come; None while no server is up to tell."""
+    """Return how far a resolved membership change has come; None for a repair, or while no server is up to tell."""
     ring = state.ring
-    if not ring.members:
+    if not ring.members or not isinstance(request, AddNode | RemoveNode | SetWeight):
         return None
     if not _has_change(ring.goal, request):
         failure = ring.failure

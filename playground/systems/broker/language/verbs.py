@@ -366,10 +366,12 @@ def _received(ledger: BrokerLedger, request_id: int, skipped: int) -> Received:
 
 
 REQUESTS: dict[type[Record], Request] = {
-    commands.CreateTopic: Request("topic create", _create),
-    commands.DeleteTopic: Request("topic delete", lambda command: f"topic delete {write_key(command.topic)}"),
-    commands.AlterTopic: Request("topic alter", _alter),
-    AddPartitions: Request("add partitions", _add_partitions),
+    commands.CreateTopic: Request("topic create", _create, is_administrative=True),
+    commands.DeleteTopic: Request(
+        "topic delete", lambda command: f"topic delete {write_key(command.topic)}", is_administrative=True
+    ),
+    commands.AlterTopic: Request("topic alter", _alter, is_administrative=True),
+    AddPartitions: Request("add partitions", _add_partitions, is_administrative=True),
     commands.ProduceRecord: Request("produce", _produce),
     commands.Consume: Request(
         "consume",
@@ -390,12 +392,16 @@ REQUESTS: dict[type[Record], Request] = {
         "store offset", lambda command: f"store offset {_partition(command.partition)} {command.offset}"
     ),
     commands.DeleteRecords: Request(
-        "delete records", lambda command: f"delete records {_partition(command.partition)} {command.offset}"
+        "delete records",
+        lambda command: f"delete records {_partition(command.partition)} {command.offset}",
+        is_administrative=True,
     ),
     commands.StopConsuming: Request("consume stop", lambda command: "consume stop"),
     commands.CommitOffsets: Request("group commit", lambda command: f"group {write_key(command.group)} commit"),
     commands.ElectLeader: Request(
-        "elect", lambda command: f"elect {_partition(command.partition)}{' --unclean' if command.unclean else ''}"
+        "elect",
+        lambda command: f"elect {_partition(command.partition)}{' --unclean' if command.unclean else ''}",
+        is_administrative=True,
     ),
     commands.BeginTransaction: Request("transaction begin", lambda command: "transaction begin"),
     commands.CommitTransaction: Request("transaction commit", lambda command: "transaction commit"),
@@ -403,12 +409,14 @@ REQUESTS: dict[type[Record], Request] = {
     commands.AbortHangingTransaction: Request(
         "transaction abort",
         lambda command: f"transaction abort {_partition(command.partition)}{_offset(command.start_offset)}",
+        is_administrative=True,
     ),
     Reassign: Request(
         "reassign",
         _reassign,
         "replicas",
         lambda command, nodes: msgspec.structs.replace(command, replicas=nodes.in_order(command.replicas)),
+        is_administrative=True,
     ),
     AddConsumer: Request(
         "add consumer",

@@ -35,9 +35,10 @@ from algorithms.broker.machine import BrokerMachine
 from algorithms.broker.metadata import PartitionRecord
 from algorithms.broker.topics import write_partition
 from algorithms.machine import Record, counted
-from playground.health import WHOLE, Bottleneck, Cause, Caveat, Health, Past, Status, Unavailability
+from playground.health import WHOLE, Bottleneck, Cause, Caveat, ChangeStatus, Health, Past, Status, Unavailability
 from playground.systems.broker.lookup import client_of
 from playground.systems.broker.state.causes import down_partitions
+from playground.systems.broker.state.change_status import status_of
 from playground.systems.broker.state.hold_ups import awaited_fetches, held_up_partitions
 from playground.systems.broker.state.partitions import PartitionState
 from playground.systems.broker.state.shards import partitions_of
@@ -58,6 +59,10 @@ class BrokerState(PartitionState):
             return None
         order = "a consumer can receive a key's new records before its older ones"
         return Caveat("key-order", f"Adding partitions moves keys to other partitions, so {order}")
+
+    def change_status(self, request: Record) -> ChangeStatus | None:
+        """Return how far an administrative request has come, according to the newest metadata."""
+        return status_of(self, request)
 
     # ------------------------------------------------------------ shards, and why they are down
 

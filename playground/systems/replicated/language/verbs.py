@@ -60,13 +60,19 @@ def _risk(request: Members, outcome: Record, session: object) -> str:
 
 REQUESTS = {
     Transfer: Request(
-        "transfer", lambda request: f"transfer {write_who(request.target)}", "target", _transfer, is_about_nodes=True
+        "transfer",
+        lambda request: f"transfer {write_who(request.target)}",
+        "target",
+        _transfer,
+        is_about_nodes=True,
+        is_administrative=True,
     ),
     Members: Request(
         "members",
         lambda request: f"members {write_group(request.voters)}{' --force' if request.force else ''}",
         "voters",
         _members,
+        is_administrative=True,
         returned=_risk,
         warns=True,
     ),

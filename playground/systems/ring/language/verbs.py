@@ -185,6 +185,7 @@ REQUESTS = {
         _add_node,
         is_about_nodes=True,
         makes_node=True,
+        is_administrative=True,
         check_count=_check_room,
     ),
     RemoveNode: Request(
@@ -193,6 +194,7 @@ REQUESTS = {
         "node",
         lambda request, nodes: RemoveNode(nodes.named(request.node), request.force),
         is_about_nodes=True,
+        is_administrative=True,
     ),
     SetWeight: Request(
         "weight",
@@ -200,12 +202,14 @@ REQUESTS = {
         "node",
         lambda request, nodes: SetWeight(nodes.named(request.node), request.weight),
         is_about_nodes=True,
+        is_administrative=True,
     ),
     RepairNodes: Request(
         "repair",
         lambda request: f"repair {write_group(request.nodes)}",
         "nodes",
         lambda request, nodes: RepairNodes(nodes.servers_only(nodes.group(request.nodes))),
+        is_administrative=True,
     ),
     PutFile: Request(
         "file put", _put_file, read_in=_read_in, needs_input=lambda request: not request.path, check_input=_check_input
