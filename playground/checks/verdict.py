@@ -90,7 +90,7 @@ class Finding(Record, frozen=True):
     is_survived: bool = False
     """Whether an exception terminated only a thread or a task, rather than the whole program."""
     weakness: str = ""
-    """The name of the documented weakness that caused this violation, if any. The last of the `leads` shows when."""
+    """The name of the documented weakness that caused this violation, if any. Any `leads` end with its origin."""
     topic: str = ""
     """The topic in which the violation occurred, if it concerns only one."""
     group: str = ""

@@ -6,6 +6,8 @@ one of two ways:
 - `may_fail` names the check that reports the loss.
 - A step requires the loss or sets a limit for it, as in `expect lost-writes() > 0`, `expect lost-writes() <= 20` or
   `expect broken(lost-write)`.
+
+The same applies to acknowledged records that a consumer group skips, which `never-read()` counts.
 """
 
 import operator
@@ -26,20 +28,22 @@ from playground.model import (
     WaitUntil,
     Word,
 )
-from playground.record import LOST, harm_of_check
+from playground.record import LOST, SKIPPED, harm_of_check
 from playground.scripts.files import Scenario
 from playground.scripts.steps import parts_of
 
 _OPERATORS: dict[str, Callable[[float, float], bool]] = {
     "==": operator.eq, "!=": operator.ne, "<": operator.lt, "<=": operator.le, ">": operator.gt, ">=": operator.ge,
 }  # fmt: skip
+_QUESTIONS = {LOST: "lost-writes", SKIPPED: "never-read"}
+"""By the harm that a check reports: the question that counts it."""
 
 
 class _LossCondition(NamedTuple):
-    """A condition on the number of lost writes."""
+    """A condition on the number of lost writes or skipped records."""
 
     subject: str
-    """The service or the topic that it is about; empty for all of them."""
+    """The service, topic or consumer group that it is about; empty for all of them."""
     holds_for: Callable[[int], bool]
 
     def accepts(self, lost: int) -> bool:
@@ -48,20 +52,26 @@ class _LossCondition(NamedTuple):
 
 
 def accepts_loss(scenario: Scenario, check: CheckResult) -> bool:
-    """Return whether the scenario accepts the lost writes that this failed check reports."""
+    """Return whether the scenario accepts the loss that this failed check reports."""
     if check.name in scenario.expect.may_fail:
         return True
     conditions = list(required_conditions(scenario))
     if any(_name_asked(condition, "broken") == check.name for condition in conditions):
         return True
-    if harm_of_check(check.name) != LOST:  # The check does not count writes, so no condition on their number covers it.
+    function = _QUESTIONS.get(harm_of_check(check.name))
+    if function is None:  # The check does not count writes, so no condition on their number covers it.
         return False
 
-    on_losses = filter(None, map(_as_loss_condition, conditions))
-    subjects = {condition.subject for condition in on_losses if condition.accepts(check.total)}
+    on_losses = filter(None, (_as_loss_condition(condition, function) for condition in conditions))
+    subjects = {condition.subject for condition in on_losses if condition.accepts(_loss_in(condition.subject, check))}
     if "" in subjects or check.service in subjects:
         return True
-    return all(finding.topic in subjects for finding in check.violations)
+    return all((finding.group or finding.topic) in subjects for finding in check.violations)
+
+
+def _loss_in(subject: str, check: CheckResult) -> int:
+    """Return the records that a consumer group has skipped, or the check's total for any other subject."""
+    return sum(finding.records for finding in check.violations if finding.group == subject) or check.total
 
 
 def required_conditions(scenario: Scenario) -> Iterator[Condition]:
@@ -80,16 +90,16 @@ def _conjuncts(condition: Condition) -> Iterator[Condition]:
             yield part
 
 
-def _as_loss_condition(condition: Condition) -> _LossCondition | None:
-    """Recognize a comparison of `lost-writes` with a number, or its negation."""
+def _as_loss_condition(condition: Condition, function: str) -> _LossCondition | None:
+    """Recognize a comparison of the question `function` with a number, or its negation."""
     match condition:
-        case Negation(inner) if negated := _as_loss_condition(inner):
+        case Negation(inner) if negated := _as_loss_condition(inner, function):
             return _LossCondition(negated.subject, lambda lost: not negated.holds_for(lost))
         case ValueComparison(sign, question, Constant(int() | float() as limit)):
-            if (subject := _name_asked(question, "lost-writes")) is not None:
+            if (subject := _name_asked(question, function)) is not None:
                 return _LossCondition(subject, lambda lost: _OPERATORS[sign](lost, limit))
         case ValueComparison(sign, Constant(int() | float() as limit), question):
-            if (subject := _name_asked(question, "lost-writes")) is not None:
+            if (subject := _name_asked(question, function)) is not None:
                 return _LossCondition(subject, lambda lost: _OPERATORS[sign](limit, lost))
     return None
 
