@@ -90,7 +90,7 @@ class RequestedChanges:
             setback = _setback(future, request_id)
             if setback is None and future.answers.outcome(request_id) is not None:
                 continue
-            reason = "it was pending at the last step, and does not succeed unless the faults are cleared"
+            reason = "it was pending at the last step, and would not succeed if the run continued"
             if setback is not None:
                 reason += f"; {setback.reason}"
             self._close(request_id, Setback(reason, session.world.now, had_begun=False))

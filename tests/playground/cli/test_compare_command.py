@@ -102,7 +102,7 @@ def test_acks_1_saves_the_round_trip_to_the_followers_and_loses_what_an_isolated
     code, designs = compared(run, text, "--compare broker.client.acks=1,all --seeds 1")
     one, every = (design["figures"]["broker"] for design in designs)
     assert one["latency_p50"]["median"] < 0.7 * every["latency_p50"]["median"]
-    assert (code, one["lost_writes"]["median"] > 0, every["lost_writes"]["worst"]) == (0, True, 0)
+    assert (code, one["lost_writes"]["median"] > 0, every["lost_writes"]["worst"]) == (1, True, 0)
 
 
 @pytest.mark.slow

@@ -6,6 +6,7 @@ import pytest
 from helpers.drawn_scripts import LASTING
 from helpers.tiers import cases
 
+from algorithms.machine import Ok
 from algorithms.ring import driver
 from algorithms.ring.cassandra import CassandraState
 from playground.health.holdings import Held
@@ -13,6 +14,7 @@ from playground.model.requests import nodes_of
 from playground.model.values import names_in
 from playground.runner.run import Run
 from playground.scripts.files.scenario import script_scenario
+from playground.systems.broker.language.verbs import Reassign
 from playground.systems.ring.language.verbs import RemoveNode
 from playground.systems.ring.lookup import table
 
@@ -145,6 +147,15 @@ def drawn_changes(head, seed):
     return head + "\n".join((*lines, "wait 2s\n"))
 
 
+def unfinished_reassignments(run):
+    """The reassignments that got no successful response, and whose partitions do not have the requested replicas."""
+    answers = run.session.answers
+    partitions = run.session.state("broker").image.partitions
+    failed = (ask.request for number, ask in answers.requests.items() if not isinstance(answers.outcome(number), Ok))
+    moves = (request for request in failed if isinstance(request, Reassign))
+    return [move for move in moves if partitions[move.partition].replicas != names_in(move.replicas)]
+
+
 @pytest.mark.parametrize("seed", cases(slow=[1, 2], long=range(3, 40)))
 @pytest.mark.parametrize("head", [CASSANDRA, KAFKA], ids=["cassandra", "kafka"])
 def test_random_faults_during_joins_and_removals_raise_no_false_alarm(head, seed):
@@ -153,6 +164,9 @@ def test_random_faults_during_joins_and_removals_raise_no_false_alarm(head, seed
     assert {check.name for check in result.checks if check.verdict != "pass"} <= {"steps"}
     # A step may fail only if its change has really not happened.
     for claim in result.failed_steps:
+        if head is KAFKA:
+            assert unfinished_reassignments(run)
+            continue
         ring = table(run.session.world, "ring")
         (request,) = (request for request in run.script.asked if request.line == claim.line)
         change = run.session.answers.requests[request.request_id].request

@@ -150,7 +150,13 @@ def test_of_several_new_members_only_one_is_a_learner_at_a_time():
         ("kill n5; wait 3s", "members n1 n5", 5, UNHEALTHY, "n5"),
         ("add node; kill n4; add node; kill n5; wait 1s", "add node", 3, NOT_ENOUGH_STARTED, "n4, n5"),
         ("wait 1s", "remove node n1", 1, NOT_ENOUGH_STARTED, "n1"),
-        ("members n1 n2 n3; wait 3s; kill n4; members n1 n2 n3 n4; wait 1s", "members all", 5, TOO_MANY_LEARNERS, "n4"),
+        (
+            "members n1 n2 n3; wait 3s; kill n4; members n1 n2 n3 n4 refused; wait 1s",
+            "members all",
+            5,
+            TOO_MANY_LEARNERS,
+            "n4",
+        ),
     ],
 )
 def test_a_refusal_has_etcds_error_names_the_culprit_and_changes_nothing(before, change, nodes, error, culprit):

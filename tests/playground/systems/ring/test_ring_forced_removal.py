@@ -74,7 +74,7 @@ def test_exactly_the_keys_whose_replicas_are_all_removed_are_lost_although_the_h
 
 
 def test_the_same_removals_without_force_lose_nothing():
-    result = script_run(ALL_REPLICAS_DIE.format(flag="")).play().result()
+    result = script_run(ALL_REPLICAS_DIE.format(flag=" refused")).play().result()
     assert result.figures["ring"].lost_writes == 0
     assert {*broken(result)} <= {"fresh-reads"}
 
