@@ -41,6 +41,7 @@ def boot(state: State, saved: Saved) -> None:
     if state.replicas:
         state.explain(rules.BOOT, count=len(state.replicas))
     is_clean = take_clean_mark(state, saved)
+    state.has_started_clean = is_clean
     state.ask_controller(BrokerRegistrationRequest("", 0, state.name, state.incarnation, own_rack(state), is_clean))
 
 
@@ -96,22 +97,27 @@ def shut_down(state: State, source: str, request: ShutDownRequest) -> None:
 
 
 def begin_shutdown(state: State) -> None:
-    """Ask the controller, with the heartbeats from now on, to move this broker's leaderships away."""
-    if not state.is_broker:
-        _stop(state)  # It leads no partition.
+    """Ask the controller, with the heartbeats from now on, to move this broker's leaderships away.
+
+    A broker that is still starting skips that (BrokerLifecycleManager.BeginControlledShutdownEvent).
+    """
+    if not state.is_broker or not state.was_unfenced:
+        _stop(state)  # It serves no partition.
     elif not state.is_shutting_down:
         state.is_shutting_down = True
         state.explain(rules.SHUTDOWN_BEGINS)
-        if state.broker_epoch >= 0:
-            heartbeat(state)
+        heartbeat(state)
 
 
 def _stop(state: State) -> None:
     """Stop serving. The disk keeps everything, and the metadata quorum keeps this node as a member."""
     state.is_shut_down = True
+    state.stopped_at = state.now
     state.explain(rules.SHUTDOWN_ENDS)
     state.fetchers.clear()
-    leave_clean_mark(state)
+    # Until it has registered, the controller does not know that a crash may have taken the end of its logs.
+    if state.has_started_clean or state.broker_epoch >= 0 or not state.is_broker:
+        leave_clean_mark(state)
     _answer_callers(state)
     state.stop_listening()
 

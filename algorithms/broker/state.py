@@ -153,15 +153,19 @@ class State(Explaining):
         self.is_fenced = self.is_broker
         """As the controller last said."""
         self.was_unfenced = False
+        self.has_started_clean = False
+        """Whether the last life left the mark of a clean shutdown."""
 
         self.is_shutting_down = False
         self.has_asked_to_stop = False
         """Whether the controller has answered a heartbeat with that wish."""
         self.is_shut_down = False
+        self.stopped_at = 0
+        """When it was shut down (local us)."""
         self.shutdown_callers: list[tuple[str, str, int]] = []
         """Node, client id and correlation id of each request to shut down, answered once this broker has stopped."""
         self.terminating: list[int] = []
-        """The requests to end this machine, answered once it has stopped and is not the controller."""
+        """The requests to end this machine, answered once it has stopped and no other node needs it."""
 
     def _init_partitions(self) -> None:
         """Set up the replicas on this broker, and the requests that wait for them."""

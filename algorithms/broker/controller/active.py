@@ -42,9 +42,12 @@ from algorithms.broker.quorum import admit, hand_over
 from algorithms.broker.state import Controller, State
 from algorithms.machine import Answer, Ok
 from algorithms.replicated.messages import Carried
+from algorithms.units import SECOND
 
 REMEMBERED = 1_000
 """How many requests of administrators the active controller recognises if they arrive again."""
+QUORUM_SHUTDOWN_TIMEOUT = 5 * SECOND
+"""How long the leader of the quorum waits for a successor when its process is to end (KafkaRaftClientDriver)."""
 
 
 def controller_request(state: State, source: str, request: ControllerRequest) -> None:
@@ -167,23 +170,41 @@ def _hand_over(state: State) -> None:
 
 def _successors(state: State) -> list[str]:
     """The voters that could take over from this leader of the quorum. One that is a broker too must be active."""
+    return [name for name in _led_voters(state) if state.settings.separate_controllers or state.image.is_active(name)]
+
+
+def _led_voters(state: State) -> list[str]:
+    """Return the other voters that respond to this node as their leader; none if it does not lead the quorum."""
     leading = state.raft.leading
     voters = state.raft.configuration.voters
     if leading is None:
         return []
-    reached = [name for name, progress in leading.peers if name in voters and progress.is_reachable]
-    return [name for name in reached if state.settings.separate_controllers or state.image.is_active(name)]
+    return [name for name, progress in leading.peers if name in voters and progress.is_reachable]
 
 
 def end_when_relieved(state: State) -> None:
-    """Agree to end the process once the broker has stopped, and the controller's role is with another voter.
-
-    A separate controller that has no successor waits for none (KafkaRaftClient.maybeCompleteShutdown).
-    """
-    is_needed = state.raft.leading is not None if state.is_broker else bool(_successors(state))
-    if state.is_shut_down and not is_needed:
+    """Agree to end the process once the broker has stopped, and no other node needs its controller."""
+    if state.is_shut_down and not _awaits_successor(state) and not _serves_shutdowns(state):
         state.effects += [Answer(request_id, Ok()) for request_id in state.terminating]
         state.terminating = []
+
+
+def _awaits_successor(state: State) -> bool:
+    """Whether it leads the quorum, and another voter may still take over (KafkaRaftClient.maybeCompleteShutdown)."""
+    return bool(_led_voters(state)) and state.now < state.stopped_at + QUORUM_SHUTDOWN_TIMEOUT
+
+
+def _serves_shutdowns(state: State) -> bool:
+    """Whether its controller stays for one heartbeat of the brokers that may be shutting down at the same time.
+
+    Kafka closes a node's broker before its controller (KafkaRaftServer.shutdown), which takes about that long. Without
+    that delay, the first nodes to exit would take the quorum with them, and the others would wait to be killed.
+    """
+    is_combined = state.is_broker and state.name in state.raft.configuration.voters
+    if not is_combined or state.now >= state.stopped_at + state.settings.broker_heartbeat_interval:
+        return False
+    others = (broker for broker in state.image.brokers.values() if broker.name != state.name)
+    return state.raft.leading is not None or any(broker.is_shutting_down and not broker.is_fenced for broker in others)
 
 
 # ---------------------------------------------------------------- deciding

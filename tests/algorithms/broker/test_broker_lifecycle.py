@@ -119,11 +119,18 @@ def test_a_broker_is_fenced_as_the_controller_says_and_a_refusal_says_nothing() 
     assert talk.state.is_fenced
 
 
-@pytest.mark.parametrize(("broker_epoch", "wishes"), [(-1, []), (0, [True])])
-def test_a_registered_broker_asks_to_shut_down_at_once_and_only_once(broker_epoch, wishes):
+@pytest.mark.parametrize("cells", [(), (Cell("clean shutdown", CleanShutdown(1)),)], ids=["crashed", "clean"])
+def test_an_unregistered_broker_ends_at_once_and_hides_no_crash_from_the_controller(cells):
+    machine = BrokerMachine("n1", NODES, BrokerSettings())
+    machine.handle(Started(Saved(cells)), 0)
+    effects = machine.handle(Asked(7, Terminate()), 0)
+    assert Answer(7, Ok()) in effects
+    assert [effect.cell for effect in effects if isinstance(effect, Save)] == [cell.name for cell in cells]
+
+
+def test_a_running_broker_asks_to_shut_down_at_once_and_only_once():
     talk = with_a_controller()
-    talk.state.broker_epoch = broker_epoch
-    assert [each.want_shut_down for each in sent(talk.hear("c1", ShutDownRequest("c1.1", 1)), "n2")] == wishes
+    assert [each.want_shut_down for each in sent(talk.hear("c1", ShutDownRequest("c1.1", 1)), "n2")] == [True]
     assert talk.hear("c1", ShutDownRequest("c1.1", 2)) == []
 
 

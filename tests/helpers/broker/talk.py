@@ -45,6 +45,7 @@ class Talk:
             self.decide(RegisterBrokerRecord(node, 1, ""))
             self.decide(BrokerRegistrationChangeRecord(node, number, False, False))
         self.state.broker_epoch = self.state.image.brokers[name].broker_epoch
+        self.state.was_unfenced = True
 
     def decide(self, *records: MetadataRecord) -> list[Effect]:
         """Apply these metadata records together."""
