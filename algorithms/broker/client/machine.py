@@ -102,6 +102,7 @@ class BrokerClient(WallClock):
         session.effects = []
         session.clock = now + self.wall_offset
         session.now = session.uptime.read(now)
+        session.close_idle()
         if type(event) is Received:
             self._receive(event.source, event.message)
         elif type(event) is TimerFired:

@@ -93,6 +93,10 @@ class Session(Explaining):
         self._transmit(target, request, timeout)
         return number
 
+    def send_unanswered(self, target: str, request: ProduceRequest) -> None:
+        """Send a request with acks=0, which gets no response."""
+        self.effects.append(Send(target, request))
+
     def _transmit(self, target: str, request: Request, timeout: int) -> None:
         self.effects += [
             Send(target, request),
@@ -165,6 +169,13 @@ class Session(Explaining):
         self._turn += 1
         among = tuple(broker for broker in self.brokers or self._servers if broker != but) or self._servers
         return among[self._turn % len(among)]
+
+    def metadata_sources(self) -> tuple[str, ...]:
+        """Return the brokers among which `any_broker` chooses at present, for observers."""
+        return self.brokers
+
+    def close_idle(self) -> None:
+        """Close the idle connections, at the start of a turn. This session has no connections."""
 
     def timer(self, name: str, wait: int) -> None:
         """Set a timer. The first word of its name is the part that handles it."""

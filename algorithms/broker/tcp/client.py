@@ -42,7 +42,9 @@ class JavaClient(TcpClient):
         if type(message) is Disconnected:
             self._unanswered(session.close(session.connection(source, message.channel)))
         elif type(message) is ApiVersionsResponse:
-            session.connection(source, message.channel).connected(session.effects)
+            connection = session.connection(source, message.channel)
+            connection.connected(session.effects)
+            session.mark_used(connection)
         else:
             BrokerClient._receive(self, source, message)
 

@@ -1,7 +1,8 @@
 """The session of a client that reaches brokers as Kafka's NetworkClient does.
 
 A request waits for its connection. A timeout ends that connection with all its requests, and the client then looks for
-other leaders. So it notices a killed broker at once, and a silent one after `request_timeout`.
+other leaders. So it notices a killed broker at once, and a silent one after `request_timeout`. It also
+refreshes its metadata after it has closed an idle connection.
 """
 
 from __future__ import annotations
@@ -9,7 +10,7 @@ from __future__ import annotations
 from algorithms.broker.client.metadata import MetadataSession
 from algorithms.broker.client.session import Pending
 from algorithms.broker.client_settings import BrokerClientSettings
-from algorithms.broker.messages import MetadataRequest, Request
+from algorithms.broker.messages import MetadataRequest, ProduceRequest, Request
 from algorithms.broker.tcp.channels import COORDINATOR, DATA, channel_of
 from algorithms.broker.tcp.connection import Connection, Status
 from algorithms.machine import CancelTimer, Send
@@ -22,6 +23,8 @@ class TcpSession(MetadataSession):
         """By broker and channel."""
         self._unsent: dict[int, None] = {}
         """The correlation ids of the requests that wait for their connection."""
+        self._used_at: dict[tuple[str, str], int] = {}
+        """By broker and channel: when the last request or handshake ended (local us), oldest first."""
 
     def connection(self, broker: str, channel: str) -> Connection:
         connection = self._connections.get((broker, channel))
@@ -49,6 +52,37 @@ class TcpSession(MetadataSession):
         else:
             self._unsent[request.correlation_id] = None
         self.timer(f"request {request.correlation_id}", timeout)
+
+    def send_unanswered(self, target: str, request: ProduceRequest) -> None:
+        super().send_unanswered(target, request)
+        self.mark_used(self.connection(target, DATA))
+
+    def _end(self, number: int) -> Pending | None:
+        pending = super()._end(number)
+        if pending is not None:
+            self.mark_used(self._connection_of(pending))
+        return pending
+
+    def mark_used(self, connection: Connection) -> None:
+        """Restart the time for which a connection has been idle."""
+        key = connection.peer, connection.channel
+        self._used_at.pop(key, None)
+        self._used_at[key] = self.now
+
+    def close_idle(self) -> None:
+        """`close` the connections that have had no request for `connections_max_idle`.
+
+        Like Kafka's client, it checks that whenever it runs, and sets no timer (Selector.maybeCloseOldestConnection).
+        """
+        limit = self.settings.connections_max_idle
+        while limit and self._used_at:
+            key, used_at = next(iter(self._used_at.items()))
+            if self.now - used_at < limit:
+                return
+            del self._used_at[key]
+            connection = self._connections[key]
+            if connection.status is Status.READY and not self._requests_on(connection):
+                self.close(connection)
 
     def flush(self) -> None:
         """At the end of each turn: send the requests whose connection is ready, and connect for the others."""
@@ -106,6 +140,14 @@ class TcpSession(MetadataSession):
             among += self._servers  # The bootstrap servers (KIP-899).
         first = self._turn % len(among)
         return min(among[first:] + among[:first], key=self._load)
+
+    def metadata_sources(self) -> tuple[str, ...]:
+        connected = (broker for broker in self.brokers if self._is_connected(broker))
+        return tuple(connected) or super().metadata_sources()
+
+    def _is_connected(self, broker: str) -> bool:
+        connection = self._connections.get((broker, DATA))
+        return connection is not None and connection.status is Status.READY
 
     def _load(self, broker: str) -> tuple[bool, Status, int, int]:
         connection = self.connection(broker, DATA)

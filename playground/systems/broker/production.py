@@ -118,6 +118,7 @@ CLIENTS = {
         batch_size="batch.size",
         max_in_flight="max.in.flight.requests.per.connection",
         metadata_max_age="metadata.max.age.ms",
+        connections_max_idle="connections.max.idle.ms",
         default_api_timeout="default.api.timeout.ms",
         transaction_timeout="transaction.timeout.ms",
         group_protocol="group.protocol",

@@ -105,6 +105,7 @@ NOTATIONS = {
     # For Kafka -1 is no limit, and 0 the lowest one.
     "retention_time": Notation({"-1": 0}, least=MS),
     "retention_bytes": Notation({"-1": 0, "0": 1}),
+    "client.connections_max_idle": Notation({"-1": 0}),
     **dict.fromkeys(NEVER_ZERO, Notation(least=MS)),
     "flush_messages": Notation({str(WHOLE.most): 0}, read=_not_zero),
     "cleanup_policy": Notation(read=_cleanup_policy),
@@ -193,7 +194,7 @@ INSTEAD = {
 }
 
 UNMODELLED = """
-    ssl.* sasl.* security.* super.users allow.* delegation.* *listener* bootstrap.* socket.* connection.* connections.*
+    ssl.* sasl.* security.* super.users allow.* delegation.* *listener* bootstrap.* socket.* connection.* *.reauth.ms
     max.connection* *.threads num.recovery.* num.replica.* queued.* *.buffer.bytes *.buffer.size *.purgatory.*
     *.class *.classes *.class.name *serializer *compression.* metric* *quota* *.throttled.* confluent.* jmx.* *.opts
     remote.* *local.retention.* group.share.* share.coordinator.* *streams.* inter.broker.* cluster.id

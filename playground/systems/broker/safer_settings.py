@@ -20,6 +20,10 @@ from playground.systems.broker.topic_settings import TopicSettings
 USUAL_FACTOR = 3
 USUAL_MINIMUM = 2
 """No cure lowers min.insync.replicas further, since an acknowledged record could then have a single copy."""
+UNRELIABLE_REFRESH = (
+    "A shorter metadata.max.age.ms is no guarantee: a consumer that is connected only to an isolated broker can stall "
+    "until the isolation ends."
+)
 
 
 class TooFewBrokers(Exception):
@@ -120,18 +124,24 @@ def _with_enough_replicas(service: ServiceSpec, settings: BrokerSettings, exposu
         if needed > factor:
             values[f"topic.{topic.name}.replicas"] = needed
             has_more_replicas = True
+    remarks = []
+    if has_more_replicas:
+        remarks.append("Existing topics need a reassignment.")
+    if refresh:
+        remarks.append(UNRELIABLE_REFRESH)
     return Cure(
         settings=(*(f"{service.name}.{name}={value}" for name, value in values.items()), *acks, *refresh),
         requests=dict(_own_topics(proposed, cured, replication, exposure)),
-        remark="Existing topics need a reassignment." if has_more_replicas else "",
+        remark=" ".join(remarks),
     )
 
 
 def _timely_refresh(service: ServiceSpec, settings: BrokerSettings) -> tuple[str, ...]:
-    """Return the settings with which consumers find a new leader about as soon as it is elected.
+    """Return the settings with which most consumers find a new leader about as soon as it is elected.
 
     An isolated leader responds to fetches without an error, so only a metadata refresh makes its consumers leave it.
-    They need two within a failover, since one may go to that broker itself.
+    They need two within a failover, since one may go to that broker itself. All of them do if a consumer is connected
+    to no other broker.
     """
     interval = settings.broker_session_timeout // 2
     if all(client.metadata_max_age <= interval for client in client_settings(service)):

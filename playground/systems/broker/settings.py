@@ -47,6 +47,7 @@ CLIENT_RANGES: Ranges = {
     **dict.fromkeys(("fetch_min_bytes", "fetch_max_bytes"), SOME),
     "batch_size": Range(64, COUNT.most),
     **dict.fromkeys(("linger", "process_time", "rejoin_backoff", "revoke_time", "retry_backoff_max"), TIME_OR_NONE),
+    "connections_max_idle": TIME_OR_NONE,
 }
 
 

@@ -7,7 +7,7 @@ With real consumers, these checks fail only in these cases:
 
 - `unseen`: consumers have fetched a partition from offset 0 to its end, and a record was in none of the replies.
 - `no-stalled-reader`: a connection keeps fetching for over a minute and gets nothing, while a reachable leader has
-  records for it.
+  records for it, and no outdated metadata can keep it from that leader.
 - `one-owner-a-generation`: the group's leader assigns a partition to two members.
 - `no-orphaned-partition`: the group's leader leaves a partition unassigned for five minutes (Kafka's
   `metadata.max.age.ms`) plus a session timeout.
@@ -26,12 +26,13 @@ SILENCE = 5_000_000
 
 
 class Fetching(NamedTuple):
-    """The latest fetch of a connection, which the client node `node` has sent at `at`.
+    """The latest fetch of a connection, which the client node `node` has sent to `broker` at `at`.
 
     None of its fetches has brought records `since`. Both are true time (us).
     """
 
     node: str
+    broker: str
     request: FetchRequest
     at: int
     since: int
@@ -55,7 +56,7 @@ class RealConsumers:
                 if request.partitions and type(request.partitions[0]) is ExternalFetchPartition:
                     earlier = self._fetching.get(request.client_id)
                     since = earlier.since if earlier else seen.at
-                    self._fetching[request.client_id] = Fetching(seen.node, request, seen.at, since)
+                    self._fetching[request.client_id] = Fetching(seen.node, effect.target, request, seen.at, since)
             elif type(effect) is Answer and type(seen.event) is Received:
                 self._passed_on(seen.event.message)
 

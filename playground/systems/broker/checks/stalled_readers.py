@@ -1,7 +1,11 @@
 """Checks that consumers make progress.
 
-A consumer that can reach the leader of its partition must get a new record within `metadata_max_age` and one request
-timeout. By then it has learned who the leader is. A real consumer must get one within a minute of fetching in vain.
+A consumer that can reach the leader of its partition must get a new record within `metadata_max_age` and the time
+that its requests may take. By then it has learned who the leader is. A real consumer must get one within a minute of
+fetching in vain.
+
+That time does not run while a consumer fetches from another broker, and can reach one with outdated metadata. Kafka's
+client prefers a broker to which it is connected, so every refresh can go to an isolated former leader.
 """
 
 from collections.abc import Iterator
@@ -13,7 +17,7 @@ from algorithms.units import SECOND
 from nodes.world import World
 from playground.checks import Findings
 from playground.systems.broker.checks.real_consumers import RealConsumers
-from playground.systems.broker.lookup import clients, leading_replica, newest_image
+from playground.systems.broker.lookup import brokers, clients, leading_replica, newest_image
 
 STALLED = "no-stalled-reader"
 NAMES = (STALLED,)
@@ -28,11 +32,15 @@ REAL_CONSUMER_TIMEOUT = 60 * SECOND
 
 
 class _Place(NamedTuple):
-    """The offset at which a consumer on the client node `node` waits in one partition. `timeout` is in us."""
+    """The offset at which a consumer on the client node `node` waits in one partition. `timeout` is in us.
+
+    `source` is the broker that it fetches from, or empty if it knows none.
+    """
 
     consumer: str
     node: str
     partition: TopicPartition
+    source: str
     offset: int
     read_committed: bool
     timeout: int
@@ -57,7 +65,9 @@ class Readers:
         image = newest_image(self._world, self._service)
         for place in self._places():
             replica = leading_replica(self._world, self._service, place.partition, image)
-            if replica is None or not 0 <= place.offset < _end(place, replica) or self._is_apart(place.node, replica):
+            if replica is None or not 0 <= place.offset < _end(place, replica):
+                continue
+            if self._is_apart(place.node, replica.leader) or self._may_be_misled(place, replica):
                 continue
             offset, since = before.get((place.consumer, place.partition), (place.offset, now))
             since = since if offset == place.offset else now
@@ -70,21 +80,34 @@ class Readers:
         for client, machine in clients(self._world, self._service).items():
             settings = machine.session.settings
             committed = settings.isolation_level == "read_committed"
-            timeout = settings.metadata_max_age + settings.default_api_timeout
+            # A fetch and then a request for metadata can each time out at an unresponsive broker.
+            timeout = settings.metadata_max_age + max(settings.default_api_timeout, 2 * settings.request_timeout)
             for entry in () if machine.consumer.is_busy else machine.consumer.consumed_view():
-                yield _Place(client, client, entry.partition, entry.position, committed, timeout)
-        for node, request, _, _ in self._real.waiting(self._world.now):
+                source = machine.session.leader(entry.partition)
+                yield _Place(client, client, entry.partition, source, entry.position, committed, timeout)
+        for node, broker, request, _, _ in self._real.waiting(self._world.now):
             name = request.client_id
             committed = request.read_committed
             for asked in request.partitions:
-                yield _Place(name, node, asked.partition, asked.fetch_offset, committed, REAL_CONSUMER_TIMEOUT)
+                yield _Place(name, node, asked.partition, broker, asked.fetch_offset, committed, REAL_CONSUMER_TIMEOUT)
 
-    def _is_apart(self, client: str, replica: Replica) -> bool:
-        """Whether a pause, or a broken or thin link, keeps the client from fetching from the partition's leader."""
+    def _may_be_misled(self, place: _Place, replica: Replica) -> bool:
+        """Whether the consumer does not fetch from the leader, and can reach a broker that does not know the leader."""
+        if place.source == replica.leader:
+            return False
+        for name, state in brokers(self._world, self._service).items():
+            known = state.image.partitions.get(place.partition)
+            is_outdated = known is None or known.leader_epoch < replica.leader_epoch
+            if is_outdated and state.is_listening and not self._is_apart(place.node, name):
+                return True
+        return False
+
+    def _is_apart(self, client: str, broker: str) -> bool:
+        """Whether a pause, or a broken or thin link, keeps the client from fetching from the broker."""
         link = self._world.network.link
-        ways = [link(client, replica.leader), link(replica.leader, client)]
+        ways = [link(client, broker), link(broker, client)]
         ways += [own for way in ways for kind, own in way.kinds.items() if kind in FETCHES]
-        is_paused = self._world.node(client).paused or self._world.node(replica.leader).paused
+        is_paused = self._world.node(client).paused or self._world.node(broker).paused
         is_thin = any(way.limit and min(way.limit, way.queue) < THIN for way in ways)
         return is_paused or is_thin or any(way.undelivered_probability > LOST for way in ways)
 

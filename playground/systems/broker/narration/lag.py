@@ -35,6 +35,10 @@ CLAUSES = {
     LagReason.OLD_LEADER_ANSWERS: (
         "{faults_and}{client} still treats it as the leader, and has not yet fetched metadata from another broker"
     ),
+    LagReason.OLD_METADATA_SOURCE: (
+        "{faults_and}{client} still treats it as the leader; a refresh does not help, because {client} is connected "
+        "to no broker with current metadata"
+    ),
     LagReason.FETCH_TIMEOUT: "{client}'s fetch times out{request_timeout} before an idle broker responds",
     LagReason.FETCH_MIN_BYTES: "{client}'s fetch is waiting for fetch.min.bytes",
     LagReason.FETCH: "{client} is waiting for a fetch response",

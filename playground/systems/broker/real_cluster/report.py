@@ -253,8 +253,8 @@ _FAULTS: Mapping[str, str] = {
 }
 FAILOVER_RISK = (
     "With acks=1, any failover can lose the last acknowledged records. A leader that is isolated from the other "
-    "servers keeps its clients until they refresh their metadata (metadata.max.age.ms). Until then its consumers "
-    "stall, and it acknowledges acks=1 records that are all lost."
+    "servers keeps its clients until they get metadata from another broker, which can take until the isolation ends. "
+    "Until then its consumers stall, and it acknowledges acks=1 records that are all lost."
 )
 RACK_RISK = (
     "A paused rack can delay writes for longer. An isolated rack that clients still reach can keep giving them stale "

@@ -54,6 +54,7 @@ class LagReason(Enum):
     OLD_LEADER = auto()
     OLD_LEADER_GONE = auto()
     OLD_LEADER_ANSWERS = auto()
+    OLD_METADATA_SOURCE = auto()
     FETCH_TIMEOUT = auto()
     FETCH_MIN_BYTES = auto()
     FETCH = auto()
@@ -263,7 +264,7 @@ def _why_slow(state: BrokerState, members: Members, name: str, partition: TopicP
     if leader and not state.servers.talk(name, leader):
         return LagCause(LagReason.LEADER_OUT_OF_REACH, (state.servers.gap_of(name, leader),))
     if leader and asked not in ("", leader):
-        return _why_misdirected(state, name, asked, leader)
+        return _why_misdirected(state, name, client, asked, leader)
     if not client.consumer.is_busy:
         return _why_unfetched(state, name)
     slowed_to = _slowed_to(client)
@@ -282,7 +283,7 @@ def _slowed_to(client: BrokerClient) -> int | None:
     return process_time if process_time > client.session.settings.process_time else None
 
 
-def _why_misdirected(state: BrokerState, name: str, asked: str, leader: str) -> LagCause:
+def _why_misdirected(state: BrokerState, name: str, client: BrokerClient, asked: str, leader: str) -> LagCause:
     """The cause if a consumer asks a broker that no longer leads, with the timeout that makes it leave."""
     servers = state.servers
     timeout = state.timeline.timeout
@@ -299,6 +300,8 @@ def _why_misdirected(state: BrokerState, name: str, asked: str, leader: str) -> 
         return cause
     # Its fetches get no error, so it asks only when its metadata are old. It then picks the least loaded of the
     # brokers that it is connected to (NetworkClient.leastLoadedNode), which may be this one again.
+    if all(source in state.gone for source in client.session.metadata_sources()):
+        return cause._replace(reason=LagReason.OLD_METADATA_SOURCE)  # No interval would be short enough.
     return cause._replace(reason=LagReason.OLD_LEADER_ANSWERS, timeout=timeout("client.metadata_max_age", name))
 
 
