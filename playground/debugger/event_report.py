@@ -47,7 +47,7 @@ def what_led(recording: Recording, checks: Sequence[CheckResult], given: str = "
         return []
     check, finding = first
     occasion = f"when the check `{check.name}` failed"
-    if finding.weakness:  # Its cause is known, and may lie far from the moment at which a client was harmed.
+    if finding.weakness and finding.leads:  # Its cause may lie far from the moment at which a client was harmed.
         origin = finding.leads[-1]
         finding = Finding(origin.text, origin.at, (origin.node,), lasting=True)
         occasion = f"when the `{check.name}` failure originated"

@@ -18,6 +18,7 @@ from playground.runner.accepted_losses import required_conditions
 from playground.scripts.conditions import calls_in
 from playground.scripts.files import SETTLE, Expectations, Scenario
 from playground.scripts.steps import parts_of
+from playground.system_api import system_of
 
 FAILS = "fails, as it"
 """How the `preface` of an expected failure begins. To recognise one, ask `CheckResult.is_expected_failure`."""
@@ -57,6 +58,21 @@ def allowed_to_fail(scenario: Scenario) -> tuple[str, ...]:
     if scenario.chaos and scenario.chaos.unfair:
         allowed.append(LIVENESS)
     return tuple(allowed)
+
+
+def with_waived_checks(scenario: Scenario) -> Scenario:
+    """Add to `may_fail` the checks that cannot hold with the settings that the seed has drawn, as a short retention."""
+    if scenario.swarm_draw is None:
+        return scenario
+    drawn = {setting.partition("=")[0] for text in scenario.swarm_draw.settings for setting in text.split()}
+    known = checks_of(scenario.spec)
+    may_fail = list(scenario.expect.may_fail)
+    for service in scenario.spec.services:
+        for setting, check in system_of(service.kind).fault_model.waived_by_variations:
+            name = check if check in known else f"{service.name}:{check}"
+            if f"{service.name}.{setting}" in drawn and name not in may_fail:
+                may_fail.append(name)
+    return replace(scenario, expect=replace(scenario.expect, may_fail=tuple(may_fail)))
 
 
 def expectations_for_replay(scenario: Scenario) -> Expectations:

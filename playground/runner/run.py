@@ -55,6 +55,7 @@ from playground.runner.expectations import (
     closing_expectations,
     has_overtime,
     refuse_unknown_checks,
+    with_waived_checks,
 )
 from playground.runner.run_facts import ProductionRun
 from playground.runner.scoreboard import Tally, scoreboard
@@ -108,7 +109,7 @@ class Run(FullRecorder):
             _validate_input_file(scenario, given)
 
         self.seed = scenario.seed if seed is None else seed
-        scenario = scenario.drawn_for_seed(self.seed)
+        scenario = with_waived_checks(scenario.drawn_for_seed(self.seed))
         self.scenario = scenario
         self.given = given
 

@@ -11,6 +11,7 @@ from playground.checks import INVARIANTS, CheckResult, Finding, HistoryRecorder,
 from playground.model import Command, OnNodes, OnPoint, Who
 
 if TYPE_CHECKING:
+    from playground.health import Deliveries
     from playground.model import ServiceSpec
     from playground.system_api.running import Running
 
@@ -194,6 +195,10 @@ class Checking:
         if self.invariants is None or any(INVARIANTS in checker.names for checker in own):
             return own
         return (*own, self.invariants(world, service.name))
+
+    def delivery_checkers(self, deliveries: Deliveries) -> tuple[Checker, ...]:
+        """Create the checkers that judge the result of `Inspection.deliveries`. They follow all others."""
+        return ()
 
     def weaknesses(self, service: ServiceSpec, workload: Any, commands: Sequence[Command]) -> Iterable[Weakness]:
         """What the service does not guarantee with its settings, its workload (or None) and the run's commands."""

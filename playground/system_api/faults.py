@@ -80,6 +80,8 @@ class FaultModel:
     small_variations: tuple[tuple[str, ...], ...] = ()
     """Settings under which a few dozen requests reach what otherwise needs many, such as snapshots. Where the
     profile `rounds` lightens the load, one of each tuple replaces the scenario's value. An empty text keeps that."""
+    waived_by_variations: tuple[tuple[str, str], ...] = ()
+    """Pairs of a setting and a check. The check may fail in a run that has drawn the setting, which no user chose."""
     needs_its_workload: tuple[str, ...] = ()
     """Settings that are safe only with the workload that `workload_variations` gives them. Such a variation is not
     drawn if the scenario sets one of them, or if it has steps or gateways, which can make any request."""

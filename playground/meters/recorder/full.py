@@ -59,10 +59,15 @@ class FullRecorder(Recorder[ServiceRecorder]):
         self._read_commands: tuple[object, list[GivenCommand]] = None, []
         """The latest `given_commands`, after the inputs from which they were read."""
         self._attach_checkers()
-        if is_measured:
-            for service in self._checked:
-                deliveries = service.kind.inspection.deliveries(session, service.name, is_bounded=False)
+        for service in self._checked:
+            deliveries = service.kind.inspection.deliveries(session, service.name, is_bounded=False)
+            if deliveries is not None:
+                service.checkers += service.kind.checking.delivery_checkers(deliveries)
+            if is_measured:
                 self.services[service.name] = ServiceRecorder(session, service.name, deliveries, service.checkers)
+            elif deliveries is not None:
+                deliveries.attach()  # Without meters, only the checkers read them.
+        if is_measured:
             self._attach_meters()
             session.recorder = self
         session.play_head_start()

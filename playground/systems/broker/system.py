@@ -43,7 +43,7 @@ from algorithms.zoning import Zoning
 from nodes.node import Factory
 from nodes.world import World
 from playground.checks import INVARIANTS, CheckResult, HistoryRecorder
-from playground.health import GroupHistory, Work
+from playground.health import Deliveries, GroupHistory, Work
 from playground.system_api import (
     Checker,
     Checking,
@@ -56,10 +56,11 @@ from playground.system_api import (
     Messaging,
     Requests,
     System,
+    Weakness,
     write_list,
 )
 from playground.systems.broker import checks, topic_keys
-from playground.systems.broker.checks.checker import BrokerChecker
+from playground.systems.broker.checks.checker import SKIPPED_RECORD, BrokerChecker
 from playground.systems.broker.checks.translator import BrokerTranslator, answer
 from playground.systems.broker.checks.watcher import BrokerWatcher
 from playground.systems.broker.checks.weaknesses import as_shown, weaknesses
@@ -88,6 +89,7 @@ from playground.systems.broker.rebalance_protocol import refuse_contradiction
 from playground.systems.broker.safer_settings import caveats, cure
 from playground.systems.broker.settings import CLIENT_RANGES, RANGES, REAL_TIMINGS, VARIABLES, check, implied
 from playground.systems.broker.shorthands import SHORTHANDS, spelt_out
+from playground.systems.broker.skipped_records import SkippedRecords, skipping_weaknesses
 from playground.systems.broker.state.backlog import GroupBacklog
 from playground.systems.broker.state.deliveries import GroupDeliveries
 from playground.systems.broker.state.holders import BrokerHolders
@@ -97,7 +99,7 @@ from playground.systems.broker.validation import PLACES, VERBS, place, refusal, 
 from playground.systems.broker.workload import BrokerWorkload, BrokerWorkloads
 
 if TYPE_CHECKING:
-    from playground.model import Ask, ServiceSpec, Spec
+    from playground.model import Ask, Command, ServiceSpec, Spec
 
 
 MESSAGES: tuple[type[Record], ...] = (
@@ -277,10 +279,9 @@ class BrokerInspection(Inspection):
 class BrokerChecking(Checking):
     """Creates the checks of a broker service, and decides when it has recovered from faults."""
 
-    names = (*checks.NAMES, INVARIANTS)
+    names = (*checks.NAMES, INVARIANTS, SKIPPED_RECORD)
     planted_bugs = "playground.systems.broker.checks.planted_bugs"
     watcher = staticmethod(BrokerWatcher)  # Checks invariants live, for the dashboard.
-    weaknesses = staticmethod(weaknesses)  # Lists what the configuration does not guarantee.
     as_shown = staticmethod(as_shown)
     settling = staticmethod(BrokerSettling)  # Waits for recovery after the last fault.
     repair_time = staticmethod(repair_time)  # Extends that wait according to the damage.
@@ -296,6 +297,16 @@ class BrokerChecking(Checking):
         assert isinstance(service.settings, BrokerSettings), f"Brokers have BrokerSettings, not {service.settings}."
         invariants = ServiceInvariants(world, service.name)
         return (*checks.checkers(world, service.name, service.settings, clients), invariants)
+
+    def delivery_checkers(self, deliveries: Deliveries) -> tuple[Checker, ...]:
+        """Create the checker of skipped records."""
+        assert isinstance(deliveries, GroupDeliveries), f"Brokers have GroupDeliveries, not {deliveries}."
+        return (SkippedRecords(deliveries),)
+
+    def weaknesses(self, service: ServiceSpec, workload: Any, commands: Sequence[Command]) -> Iterator[Weakness]:
+        """Yield what the configuration does not guarantee, and the ways in which any group can skip records."""
+        yield from weaknesses(service, workload, commands)
+        yield from skipping_weaknesses()
 
     def lost_writes(self, checkers: Sequence[Checker], results: Sequence[CheckResult]) -> int | None:
         """Count the acknowledged writes that were lost; None if that is unknown.
@@ -379,6 +390,7 @@ class BrokerFaultModel(FaultModel):
         ("", *["client.fetch_max_wait=400ms"] * 3),
         *group_variations.SMALL,
     )
+    waived_by_variations = (("retention_bytes", SKIPPED_RECORD), ("retention_time", SKIPPED_RECORD))
     survives_full_power_loss = False  # Like Kafka, it relies on replication and not on syncs.
     # The workload's `drills` inject faults of their own, so they are drawn only if the scenario permits these kinds.
     workload_faults = (("drills", SEQUENCE_KINDS),)

@@ -31,6 +31,8 @@ from playground.systems.broker.checks.written import WrittenValues
 from playground.systems.broker.lookup import hanging_transactions
 
 HANGING = "hanging-transaction"
+SKIPPED_RECORD = "skipped-record"
+"""It is not in `NAMES`, because Kafka does not guarantee it. The module `skipped_records` gives its verdict."""
 _CONTINUOUS_CHECKS = (*groups.NAMES, *replication.NAMES, *isr_joins.NAMES, *stalled_readers.NAMES)
 """The checks that record their findings during the run, and not at its end."""
 NAMES = (*log_anomalies.NAMES, *_CONTINUOUS_CHECKS, HANGING, processing.PROCESSED_ONCE)
@@ -47,6 +49,7 @@ GUARANTEES = {
     **stalled_readers.GUARANTEES,
     processing.PROCESSED_ONCE: processing.GUARANTEE,
     HANGING: "every open transaction has a coordinator that will end it",
+    SKIPPED_RECORD: "no consumer group skipped an acknowledged record, unless it chose its offset",
 }
 """The property that each check verifies, by the check's name."""
 

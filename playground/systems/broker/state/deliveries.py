@@ -3,6 +3,8 @@
 A group reads each partition in order, so either harm begins where a member's position jumps: when it takes over a
 partition, finds its offset out of range, or seeks. The reason for each jump is noted then, and the records are counted
 at the end. A record that the log has lost is a lost write, and one that compaction has replaced is no harm at all.
+
+A record that a group never gets is a `Skip`, unless the group itself chose to pass it, by a seek or a commit.
 """
 
 from __future__ import annotations
@@ -10,16 +12,18 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterator
 from dataclasses import dataclass, field
+from enum import StrEnum
 from typing import TYPE_CHECKING, NamedTuple
 
 from algorithms.broker import rules
 from algorithms.broker.client.machine import BrokerClient
 from algorithms.broker.client.positions import UNKNOWN
 from algorithms.broker.commands import CommitOffsets, Consumed, Poll, Polled, Seek, StoreOffset, Transacted
+from algorithms.broker.messages import ConsumerGroupHeartbeatRequest, JoinGroupRequest, OffsetCommitRequest
 from algorithms.broker.state import State
 from algorithms.broker.topics import NO_TOPIC_ID, TopicPartition, write_partition
 from algorithms.broker.view import ConsumedPartition
-from algorithms.machine import Answer, Asked, Failed, Invoke, Note, Record, Unknown
+from algorithms.machine import Answer, Asked, Failed, Invoke, Note, Record, Send, Unknown
 from nodes.observation import Observation, Turn, Watch
 from playground.health import BEFORE_START, NEVER_READ, READ_TWICE, REPLAYED, DeliveryAnomaly, Misread
 from playground.io import write_bytes
@@ -39,6 +43,27 @@ LATEST_ACKNOWLEDGEMENT = 2_000_000
 """A record that a group has jumped over may be acknowledged to its producer this much later (us)."""
 
 
+class SkipKind(StrEnum):
+    """The ways in which a group misses records without choosing to."""
+
+    DELETED = "deleted before read"
+    RESET = "offset reset"
+    TRUNCATED = "truncated below the group"
+
+
+class Skip(NamedTuple):
+    """An acknowledged record that a group will never get. `at` is when its position passed the record, if it has."""
+
+    group: str
+    member: str
+    """The member that has last taken the partition over."""
+    record: AcknowledgedRecord
+    kind: SkipKind | None
+    """None if the group chose to pass the record."""
+    cause: str
+    at: int | None = None
+
+
 class Gap(NamedTuple):
     """Offsets that a group has jumped over. Those below `start` had been deleted by then."""
 
@@ -46,6 +71,8 @@ class Gap(NamedTuple):
     start: int
     cause: str
     at: int = 0
+    is_chosen: bool = False
+    """Whether a member sought past them, or the group had committed the offset after them."""
 
 
 class Deletion(NamedTuple):
@@ -136,6 +163,8 @@ class GroupDeliveries:
         """By client that could not commit what it has read: a clause that says why."""
         self._expired: set[str] = set()
         """The groups whose committed offsets have expired."""
+        self._with_real_members: set[str] = set()
+        """The groups that a real client has used. What such a member reads is not recorded."""
         self._deletions: dict[TopicPartition, list[Deletion]] = {}
         self._missed: tuple[object, list[DeliveryAnomaly]] = (None, [])
         """The last result of `_missed_records`, after a summary of all that it depends on."""
@@ -155,6 +184,8 @@ class GroupDeliveries:
                     self._take_note(seen, effect)
             return
         client = client_of(self._world, seen.node, seen.service)
+        if client is None:
+            self._note_real_members(seen)
         if client is None or not client.consumer.group:
             self._reading.pop(seen.node, None)
             return
@@ -162,6 +193,11 @@ class GroupDeliveries:
         if type(seen.event) is Asked and type(seen.event.command) is StoreOffset:
             self._take_stored(seen.node, client, seen.event.command)
         self._follow_effects(seen, client)
+
+    def _note_real_members(self, turn: Turn) -> None:
+        for message in (effect.message for effect in turn.effects if type(effect) is Send):
+            if isinstance(message, JoinGroupRequest | ConsumerGroupHeartbeatRequest | OffsetCommitRequest):
+                self._with_real_members.add(message.group)
 
     def _follow_effects(self, seen: Turn, client: BrokerClient) -> None:
         is_own_poll = False  # A plain read of a partition is answered in the same form, but not to the group.
@@ -225,7 +261,7 @@ class GroupDeliveries:
             if sought is not None and view.partition == sought.partition:
                 self._seek(turn.node, client, view)
             elif view.partition in added:
-                self._jump(client, view, self._why_there(client, view))
+                self._jump(client, view, self._why_there(client, view), is_chosen=view.position == view.committed)
 
     def _seek(self, name: str, client: BrokerClient, view: ConsumedPartition) -> None:
         """An application that seeks back asks for these records anew, so getting them is no harm."""
@@ -238,9 +274,9 @@ class GroupDeliveries:
         progress.got_before_seek.update(entry for entry in progress.got.items() if entry[0] >= view.position)
         progress.got = {offset: value for offset, value in progress.got.items() if offset < view.position}
         progress.next = min(progress.next, view.position)
-        self._jump(client, view, f"{name} skipped them with an explicit seek")
+        self._jump(client, view, f"{name} skipped them with an explicit seek", is_chosen=True)
 
-    def _jump(self, client: BrokerClient, view: ConsumedPartition, cause: str) -> None:
+    def _jump(self, client: BrokerClient, view: ConsumedPartition, cause: str, *, is_chosen: bool) -> None:
         self._prefetched.pop((client.session.name, view.partition), None)
         progress = self._progress_in(client, view.partition, view.position)
         progress.owner = client.session.name
@@ -252,7 +288,7 @@ class GroupDeliveries:
         if view.position < progress.next:
             progress.why_back = cause
         elif view.position > progress.next:
-            progress.gaps.append(Gap(range(progress.next, view.position), start, cause, self._world.now))
+            progress.gaps.append(Gap(range(progress.next, view.position), start, cause, self._world.now, is_chosen))
             progress.next = view.position
 
     def _progress_in(self, client: BrokerClient, partition: TopicPartition, position: int) -> Progress:
@@ -334,9 +370,14 @@ class GroupDeliveries:
 
     def misread(self) -> list[Misread]:
         sent = self._ledger.times_sent()
-        never_read = [(group, NEVER_READ, cause) for group, _, cause in self._never_read(sent)]
+        never_read = [(skip.group, NEVER_READ, skip.cause) for skip in self._never_read(sent)]
         counts = Counter((*never_read, *self._read_twice(sent)))
         return [Misread(group, kind, count, cause) for (group, kind, cause), count in counts.most_common()]
+
+    def unchosen_skips(self) -> list[Skip]:
+        """Return the records that groups of simulated consumers have missed without choosing to."""
+        skips = self._never_read(self._ledger.times_sent())
+        return [skip for skip in skips if skip.kind is not None and skip.group not in self._with_real_members]
 
     def anomalies(self) -> list[DeliveryAnomaly]:
         """Return the records that each jump of a position has skipped or repeated, in the order of time."""
@@ -355,10 +396,9 @@ class GroupDeliveries:
         """Count the acknowledged records in each gap."""
         progresses = {(group, partition): progress for group, partition, progress in self._present()}
         counts: Counter[tuple[str, TopicPartition, str, int, str]] = Counter()
-        for group, record, cause in self._never_read(self._ledger.times_sent()):
-            gaps = progresses[group, record.partition].gaps
-            if gap := next((gap for gap in gaps if record.offset in gap.offsets), None):
-                counts[group, record.partition, NEVER_READ, gap.at, cause] += 1
+        for skip in self._never_read(self._ledger.times_sent()):
+            if skip.at is not None:
+                counts[skip.group, skip.record.partition, NEVER_READ, skip.at, skip.cause] += 1
 
         acknowledged = self._acknowledged()
         for (group, partition), progress in progresses.items():
@@ -385,8 +425,8 @@ class GroupDeliveries:
                 acknowledged.setdefault(record.partition, []).append(record)
         return acknowledged
 
-    def _never_read(self, sent: Counter[tuple[str, str]]) -> Iterator[tuple[str, AcknowledgedRecord, str]]:
-        """Yield each record that a group will never get, with the group and the cause."""
+    def _never_read(self, sent: Counter[tuple[str, str]]) -> Iterator[Skip]:
+        """Yield each record that a group will never get."""
         acknowledged = self._acknowledged()
         for group, partition, progress in self._present():
             # A member still delivers what it has fetched, even if the log has deleted that since.
@@ -398,17 +438,22 @@ class GroupDeliveries:
                 has_copy = record.value in values and sent[partition.topic, record.value or ""] == 1
                 was_read = (record.offset, record.value) in read
                 is_owed = record.offset >= progress.first and not (was_read or has_copy)
-                if is_owed and (cause := self._why_never_read(record, progress, deleted)):
-                    yield group, record, cause
+                if is_owed and (skip := self._skip_of(group, record, progress, deleted)):
+                    yield skip
 
-    def _why_never_read(self, record: AcknowledgedRecord, progress: Progress, deleted: range) -> str:
-        """Empty if the group may still get it, or if it is gone from the log for another reason."""
+    def _skip_of(self, group: str, record: AcknowledgedRecord, progress: Progress, deleted: range) -> Skip | None:
+        """Explain an unread record. None if the group may still get it, or if the log has lost or compacted it."""
+        gap = next((gap for gap in progress.gaps if record.offset in gap.offsets), None)
+        if gap is not None:
+            skip = Skip(group, progress.owner, record, SkipKind.RESET, gap.cause, gap.at)
+            if record.offset < gap.start or record.offset in deleted:
+                skip = skip._replace(kind=SkipKind.DELETED, cause=self._why_deleted(record))
+            return skip._replace(kind=None) if gap.is_chosen else skip
         if record.offset in deleted:
-            return self._why_deleted(record)
-        for gap in progress.gaps:
-            if record.offset in gap.offsets:
-                return self._why_deleted(record) if record.offset < gap.start else gap.cause
-        return CUT_BACK if record.offset in progress.got and self._is_in_log(record) else ""
+            return Skip(group, progress.owner, record, SkipKind.DELETED, self._why_deleted(record))
+        if record.offset in progress.got and self._is_in_log(record):
+            return Skip(group, progress.owner, record, SkipKind.TRUNCATED, CUT_BACK)
+        return None
 
     def _is_in_log(self, record: AcknowledgedRecord) -> bool:
         """Whether the record has taken the offset of an earlier one, which the group had read."""
