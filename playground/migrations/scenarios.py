@@ -22,6 +22,7 @@ from playground.model.catalogue import BUILT_IN, HOSTS, kind_called
 
 _FIRST_WITH_REDIRECTIONS = "0.6.0"
 """Before this release, and in runtime edition 1, `<`, `>` and `&` in a program's start line were arguments."""
+_FIRST_WITH_EXACT_TIMES = "2.1.0"
 _SHELL_PREFIX = re.compile(r"(env|nohup|exec)\Z|[A-Za-z_]\w*=")
 
 _RENAMED_QUESTIONS = {"reign": "zab-epoch"}
@@ -31,6 +32,15 @@ _QUOTED_OR_QUESTION = re.compile(r'"(?:\\.|[^"\\])*"|(?<![\w/-])([a-z-]+)(?=\()'
 def was_saved_by_a_release(text: str) -> bool:
     """Return whether the playground wrote this script or scenario. Releases 1.3.0 and 1.4.0 marked it with a pin."""
     return writer_of(text) is not None or PIN.search(text) is not None
+
+
+def keeps_script_waits(text: str) -> bool:
+    """Return whether the steps of this file wait for shutdowns and for slow starts, as a person's script does.
+
+    So do those that were saved before release 2.1.0, and steps that a user has added to them may rely on that.
+    """
+    writer = writer_of(text)
+    return writer is None or writer.is_before(_FIRST_WITH_EXACT_TIMES)
 
 
 def migrate_step(text: str) -> str:

@@ -16,6 +16,8 @@ class Line(Record, frozen=True):
     """Whether the report tells what its commands cause, step by step."""
     is_saved: bool = False
     """Whether it is a timed step of a file that was saved from a run; see `saved_steps`."""
+    is_background: bool = False
+    """Whether the next step starts without waiting for this one to end."""
 
 
 class Claim(Record, frozen=True):

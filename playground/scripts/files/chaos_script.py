@@ -37,7 +37,7 @@ from playground.config import (
 )
 from playground.io import NODES, STEPS, BadInput, ascii_setting, combine_errors, to_ascii, write_duration
 from playground.language import Names, names_of, next_name, parse_step
-from playground.migrations import migrate_preset, migrate_step, was_saved_by_a_release
+from playground.migrations import keeps_script_waits, migrate_preset, migrate_step, was_saved_by_a_release
 from playground.model import (
     After,
     At,
@@ -183,7 +183,7 @@ def read_script(source: str, where: str, settings: Sequence[str] = ()) -> ChaosS
 
     lines = tuple(read_steps(step_texts, spec, place))
     if was_saved_by_a_release(source):
-        lines = marked_as_saved(lines)
+        lines = marked_as_saved(lines, awaits_shutdowns=keeps_script_waits(source))
     lines = with_fault(lines, spec, settings, where)
     lines = tuple(with_time_to_follow(lines, spec))
     lines = with_waits(lines, spec)  # Must follow the two calls above, which can change how the script ends.
@@ -192,7 +192,8 @@ def read_script(source: str, where: str, settings: Sequence[str] = ()) -> ChaosS
 
     settle = header.settle
     if has_real_start(spec, all_settings):
-        lines = after_real_start(lines)
+        if keeps_script_waits(source):
+            lines = after_real_start(lines)
         if settle is None:
             settle = REAL_SETTLE
 

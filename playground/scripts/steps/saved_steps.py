@@ -8,12 +8,29 @@ from collections.abc import Sequence
 
 from msgspec.structs import replace
 
-from playground.model import Ask, At, Line, Wait
+from playground.model import Ask, At, Line, Named, OnNodes, StepAction, Wait
 
 
-def marked_as_saved(lines: Sequence[Line]) -> tuple[Line, ...]:
-    """Mark the timed steps of a file that was saved from a run."""
-    return tuple(replace(line, is_saved=True) if isinstance(line.step, At) else line for line in lines)
+def marked_as_saved(lines: Sequence[Line], awaits_shutdowns: bool = False) -> tuple[Line, ...]:
+    """Mark the timed steps of a file that was saved from a run.
+
+    A run continues while a node shuts down, so the steps below a recorded shutdown do too, unless `awaits_shutdowns`.
+    """
+    marked = []
+    for line in lines:
+        if isinstance(line.step, At):
+            is_background = _is_recorded_shutdown(line.step) and not awaits_shutdowns
+            line = replace(line, is_saved=True, is_background=is_background)
+        marked.append(line)
+    return tuple(marked)
+
+
+def _is_recorded_shutdown(step: At) -> bool:
+    """Return whether the step only shuts down nodes that it names. A recording has no selectors and no `for`."""
+    match step.actions:
+        case (StepAction(command=OnNodes(fault="shut down", nodes=nodes), delay=0, lasts=0),):
+            return all(isinstance(who, Named) for who in nodes)
+    return False
 
 
 def is_recorded_request(line: Line) -> bool:
