@@ -120,7 +120,7 @@ lazy from .steps import (
     readers_of_input,
     requests_in,
 )
-lazy from .untrusted import BUDGET, check_budget, confined
+lazy from .untrusted import BUDGET, TooMuchForLink, check_budget, confined
 lazy from .values import (
     CONSUMERS,
     ZONE,

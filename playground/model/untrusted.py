@@ -39,6 +39,10 @@ class OverBudget(Rejected):
         super().__init__(f"the script needs more than {limit}, which is the limit for a link")
 
 
+class TooMuchForLink(BadInput):
+    """Raised for a script that is valid, but exceeds a limit on the size or the work of a link."""
+
+
 class Budget:
     """The work that a script has caused so far. Its methods raise OverBudget."""
 
@@ -88,6 +92,8 @@ def confined() -> Iterator[Budget]:
     token = BUDGET.set(budget)
     try:
         yield budget
+    except OverBudget as reason:
+        raise TooMuchForLink(str(reason)) from None
     except Rejected as reason:
         raise BadInput(str(reason)) from None
     finally:

@@ -5,6 +5,7 @@ from collections.abc import Sequence
 
 from playground.debugger.sharing import LOCAL_SITE, SITE_VARIABLE, WITH_SEED, link_to, pack, site_address
 from playground.io import BadInput, as_argument, read_text, say, tell, visible
+from playground.model import TooMuchForLink
 from playground.scripts.files import SCRIPT_SUFFIX, edited, estimate_of, is_script, load
 from playground.teaching.walkthroughs import linked_walkthrough
 
@@ -12,14 +13,15 @@ from playground.teaching.walkthroughs import linked_walkthrough
 def print_link(argument: str, seed: int | None, settings: Sequence[str], site: str | None) -> bool:
     """Print the link if the argument is a script's file that a link can carry, and return whether it is.
 
-    Raises BadInput if the script or the site's address is invalid, or if neither a link nor a quick run is possible.
+    Raises BadInput if the script or the site's address is invalid, or if the script is too long for a link.
     """
     path = argument
     with_seed = WITH_SEED.fullmatch(argument)
     if with_seed and not with_seed[3] and not os.path.isfile(argument):
         path = with_seed[1]
         seed = int(with_seed[2]) if seed is None else seed
-    if not path.lower().endswith(SCRIPT_SUFFIX) or not os.path.isfile(path):
+    # An editor may have added a suffix such as `.txt`.
+    if not path.lower().removesuffix(".txt").endswith(SCRIPT_SUFFIX) or not os.path.isfile(path):
         return False
 
     address = site_address(site)
@@ -31,10 +33,10 @@ def print_link(argument: str, seed: int | None, settings: Sequence[str], site: s
         packed = pack(text, path, seed, settings)
         walkthrough = linked_walkthrough(packed)  # The sender should learn of a rejection before the recipient does.
     except BadInput as reason:
-        if estimate_of(scenario).is_long:
-            alternative = "Shorten it, or add --line to run it and print a share line without captions."
+        if isinstance(reason, TooMuchForLink) or estimate_of(scenario).is_long:
+            alternative = "Shorten it, or add --line to run it and print a share line."
             raise BadInput(f"{visible(path)}: {reason}. {alternative}") from None
-        tell(f"playground: printing a share line without captions instead of a link: {visible(str(reason))}")
+        tell(f"playground: printing a share line instead of a link: {visible(str(reason))}")
         return False
 
     for warning in walkthrough.warnings:

@@ -33,7 +33,7 @@ from playground.io import (
 )
 from playground.language import write_command
 from playground.migrations import migrate_link
-from playground.model import check_budget, commands_in, confined
+from playground.model import TooMuchForLink, check_budget, commands_in, confined
 from playground.runner import Run
 from playground.scripts.files import SCRIPT_SUFFIX, Scenario, designs_of, edited, estimate_of, is_script, read_file
 
@@ -84,7 +84,7 @@ def pack(text: str, path: str, seed: int | None = None, settings: Sequence[str] 
     )
     content = f"{_PINNED}{msgspec.json.encode(pins).decode()}\n{text}".encode()
     if len(content) > MOST_BYTES:
-        raise BadInput(f"the script is too large for a link: the limit is {size_with_unit(MOST_BYTES)}")
+        raise TooMuchForLink(f"the script is too large for a link: the limit is {size_with_unit(MOST_BYTES)}")
     return urlsafe_b64encode(zlib.compress(content, 9)).decode().rstrip("=")
 
 

@@ -132,10 +132,20 @@ def test_a_link_that_is_too_long_is_rejected_from_its_text(reader, steps, limit,
         reader(pack(text_of(RAFT + steps), "long.chaos"))
 
 
-def test_share_names_the_limit_and_the_alternative_without_simulating(no_simulation, capsys):
-    Path("long.chaos").write_text(text_of(f"{BROKER}wait 1s / kill n2 for 2s / wait 15min"))
-    assert _main(["share", "long.chaos"]) == 2
-    assert re.search("600 s of simulated time.*--line", capsys.readouterr().err)
+@pytest.mark.parametrize(
+    ("path", "lines", "limit"),
+    [
+        ("long.chaos", f"{BROKER}wait 1s / kill n2 for 2s / wait 15min", "600 s of simulated time"),
+        ("cheap.chaos", f"{RAFT}wait 15min", "600 s of simulated time"),
+        ("cheap.chaos.txt", f"{RAFT}wait 15min", "600 s of simulated time"),
+        ("large.chaos", f"{RAFT}wait 1s / # {'word ' * 11_000}", "too large"),
+    ],
+    ids=["expensive", "cheap", "renamed", "large"],
+)
+def test_share_names_the_limit_and_the_alternative_without_simulating(path, lines, limit, no_simulation, capsys):
+    Path(path).write_text(text_of(lines))
+    assert _main(["share", path]) == 2
+    assert re.search(f"{limit}.*--line", capsys.readouterr().err)
 
 
 def test_the_length_includes_random_faults():
