@@ -36,8 +36,6 @@ from textual.worker import WorkerFailed
 from playground.checks import CheckResult
 from playground.cluster import Crash, CrashHandler, Origin, Recording, crash_handler
 from playground.config import hosting, is_hosted, showcase, unlimited_showcase
-from playground.debugger.sharing import Preface
-from playground.debugger.time_travel import Caption
 from playground.io import (
     BUG,
     IN_BROWSER,
@@ -47,7 +45,6 @@ from playground.io import (
     freeze_loaded_code,
     nearest,
     say,
-    visible,
     with_short_collections,
 )
 from playground.model import Spec
@@ -157,10 +154,17 @@ class PlaygroundApp(App[int]):
         self.watch(self, "theme", remember_theme, init=False)
 
         self.push_screen(self.main)
+        self._report_missing_script()
         self._show_divergence_report(self._saved_run)
 
         collector_timer = loop.call_later(START, self._resume_garbage_collector)
         self._until_closed.callback(collector_timer.cancel)
+
+    def _report_missing_script(self) -> None:
+        """Warn in the status line if the recording that has just been opened is missing parts of its script."""
+        voice = self.main.controls.voice
+        if notice := self.main.run.branches.preface.notice:
+            self.main.call_after_refresh(voice.attempt, lambda: voice.warn(notice))
 
     def _show_divergence_report(self, lines: Sequence[str]) -> None:
         """Open a window with the report on a saved run that has diverged. Do nothing if `lines` is empty."""
@@ -280,11 +284,12 @@ class PlaygroundApp(App[int]):
                 scenario_pace = AUTOMATIC
             run = scenario_run_for_viewer(source, source.seed, scenario_pace)
         else:
-            run = loaded(source, old_main.run.pace)
+            run = loaded(source, old_main.run.pace, event.branches)
 
         heading = source.title if isinstance(source, Scenario) else _recording_heading(source, event.saved_run)
         self._before_lesson = None
         await self._open_main(MainScreen(run, old_main.config, heading), event.words)
+        self._report_missing_script()
         self._show_divergence_report(event.saved_run)
 
     async def on_lesson_chosen(self, event: LessonChosen) -> None:
@@ -415,7 +420,6 @@ def play(
     saved_run: Sequence[str] = (),
     settings: Sequence[str] = (),
     origin: Origin | None = None,
-    comments: ScriptComments | None = None,
     present: str = "",
 ) -> int:
     """Open the dashboard on a cluster, a scenario, a lesson or the end of a recording, and return the exit code.
@@ -426,8 +430,7 @@ def play(
     - `violation` is a failed check of the recording, which is explained immediately.
     - `saved_run` is the report to show first if the recording's replay has diverged from the original.
     - `settings` change the cluster or the scenario, as `--set` does.
-    - `origin` is the origin of the recording's file.
-    - `comments` are those of the chaos script that the recording was made from.
+    - `origin` is the origin of the recording's file, with its script and its notes.
     - `present` names the service whose lecture screen is shown first, for a plain cluster.
 
     Raises BadInput for an invalid setting, and RunFailed after an exception in the run.
@@ -446,7 +449,6 @@ def play(
         saved_run=saved_run,
         settings=settings,
         origin=origin,
-        comments=comments,
         present=present,
     ) as show:
         return asyncio.run(show)
@@ -468,7 +470,6 @@ def prepared(
     make_app: Callable[[MainScreen, Sequence[str]], PlaygroundApp] | None = None,
     settings: Sequence[str] = (),
     origin: Origin | None = None,
-    comments: ScriptComments | None = None,
     present: str = "",
 ) -> Iterator[Coroutine[None, None, int]]:
     """Set up the dashboard as `play` does, and yield a coroutine that shows it and returns the exit code.
@@ -492,9 +493,10 @@ def prepared(
         else:
             main = _new_main_screen(spec, seed, config, scenario, lesson, title=heading, from_zero=from_zero)
         main.restarting.what_if = what_if
-        if comments is not None:
-            main.run.branches.preface = comments.preface
-            main.run.branches.current.captions = comments.captions
+        if recording is not None and origin is not None:
+            from playground.debugger.saved_runs import restored_branches
+
+            main.run.branches = restored_branches(recording, origin)
             main.show_script_tiles()
 
         app_factory = make_app or PlaygroundApp
@@ -515,21 +517,6 @@ def prepared(
         if present:
             app.main.start_lecture(present)
         yield _show(app, ending)
-
-
-class ScriptComments(NamedTuple):
-    """The comments of a chaos script, with each caption at its position in the script's finished run."""
-
-    preface: Preface
-    captions: list[Caption]
-
-    @classmethod
-    def saved_in(cls, origin: Origin | None) -> ScriptComments | None:
-        """Return the notes that a recording has stored; None if it has none."""
-        if origin is None or not origin.notes:
-            return None
-        notes = [Caption(note.at, note.commands, visible(note.text), note.markup) for note in origin.notes]
-        return cls(Preface(), notes)
 
 
 class _Cluster(NamedTuple):

@@ -84,6 +84,7 @@ lazy from .origin import (
     PackedLines,
     SavedCheck,
     SavedNote,
+    SavedScript,
     Verdict,
 )
 lazy from .probe import Probe

@@ -55,6 +55,18 @@ class SavedNote(Struct, frozen=True, omit_defaults=True):
     """The comment lines with its question and its directives."""
 
 
+class SavedScript(Struct, frozen=True, omit_defaults=True):
+    """The chaos script that a run was made from, as its author wrote it. A replay needs only the recipe."""
+
+    text: str
+    settings: tuple[str, ...] = ()
+    """All its settings, if options such as `--set` have changed them."""
+    may_fail: tuple[str, ...] = ()
+    """The checks that it or those options allow to fail."""
+    left_at: Instant | None = None
+    """The instant from which the run did not follow its steps, because the user started a branch."""
+
+
 class PackedLines(Struct, frozen=True):
     """JSON lines, compressed. `omitted` lines did not fit into `MOST_KEPT`."""
 
@@ -109,6 +121,7 @@ class Origin(Struct, frozen=True, omit_defaults=True):
     report: PackedLines | None = None
     """One line: the report that `playground run --json` writes."""
     notes: tuple[SavedNote, ...] = ()
+    script: SavedScript | None = None
 
     @property
     def digest(self) -> str:

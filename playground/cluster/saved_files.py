@@ -29,7 +29,7 @@ def keep_picture(svg: str, recording: Recording) -> Path:
 def keep_recording(recording: Recording, origin: Origin | None = None) -> Path:
     """Save the run for `playground replay`, and return its path. Raises BadInput if it cannot be written.
 
-    A file that already has the same run and notes is reused, and keeps its record.
+    A file that already has the same run, notes and script is reused, and keeps its record.
     """
     return _keep(recording, ".json", save(recording, origin))
 
@@ -79,9 +79,10 @@ def _has_content(path: Path, content: bytes) -> bool:
     return False
 
 
-def _identity(content: bytes) -> tuple[bytes, object]:
-    """Return what distinguishes a file. For a recording that is its recipe and its notes, since the rest follows."""
-    return content.partition(_ORIGIN_FIELD)[0], _origin_in(content).get("notes")
+def _identity(content: bytes) -> tuple[object, ...]:
+    """Return what distinguishes a file. For a recording that is its recipe, notes and script. The rest follows."""
+    origin = _origin_in(content)
+    return content.partition(_ORIGIN_FIELD)[0], origin.get("notes"), origin.get("script")
 
 
 def _origin_in(content: bytes) -> dict[str, object]:

@@ -14,7 +14,7 @@ from playground.checks import CheckResult, Finding, Operation, operations_svg
 from playground.cluster import Recording
 from playground.cluster.event_log import events_before, sentence
 from playground.debugger import first_violation, trouble_behind, unmet_calls
-from playground.debugger.saved_runs import OriginRecorder, origin_of
+from playground.debugger.saved_runs import OriginRecorder, origin_of, script_of, with_script
 from playground.debugger.sharing import as_line, settings_tables
 from playground.debugger.why import Diagram, Graph, as_svg, of_violation
 from playground.export.trace import Excerpt, RunTrace, traced
@@ -106,6 +106,7 @@ def chapter(
     blocks += [_checks(result), _commands(recording), _settings(running, result)]
     if is_replayable:
         origin = origin_of(recording, result, whole=False) if observed else recorder.origin(running, result)
+        origin = with_script(origin, script_of(running), recording)
         label = "This line holds the whole run, and opens it on the screen. A click selects it."
         blocks.append(Section("Share", [Command(label, f"playground open {as_line(recording, origin)}")]))
     return Chapter(result.scenario, report.sign, as_html(Document(title, blocks)))

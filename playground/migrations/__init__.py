@@ -15,7 +15,7 @@ To retire a setting or to change a default, add a row to `retired`.
 """
 
 # mypy: implicit-reexport
-lazy from .recordings import migrate_failure_recipe, migrate_origin, migrate_recording
+lazy from .recordings import migrate_failure_recipe, migrate_origin, migrate_recording, stores_scripts
 lazy from .scenarios import keeps_script_waits, migrate_scenario, migrate_step, was_saved_by_a_release
 lazy from .settings import is_retired, migrate_arguments, migrate_link, migrate_preset, migrate_settings
 lazy from .workloads import foreign_operation, without_foreign_fields

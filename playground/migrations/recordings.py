@@ -28,6 +28,11 @@ from playground.migrations.retired import (
 _SCOPE_PHRASES = {"checks": "the check ", "workloads": "the workload ", "faults": "the fault "}
 
 
+def stores_scripts(writer: Release) -> bool:
+    """Return whether this release's recordings hold the script that they were made from."""
+    return not writer.is_before("2.1.0")
+
+
 def migrate_origin(document: dict[str, Any]) -> None:
     """Migrate what a recording says about its run, in place. This never depends on the recipe being valid."""
     origin = document.get("origin")

@@ -1,6 +1,7 @@
 """However a run leaves the dashboard, its notes are in a script and its recordings have their results."""
 
 import os
+import re
 import signal
 import stat
 import sys
@@ -14,15 +15,20 @@ from helpers.tiers import cases
 from msgspec.structs import replace
 
 from playground.cli.handlers.screen import open_recording, show_cluster
+from playground.cli.main import _main
 from playground.cluster.failure import Crash
-from playground.cluster.recording import read
+from playground.cluster.origin import Origin, SavedScript
+from playground.cluster.recording import Recording, read, save
 from playground.cluster.saved_files import keep_recording
 from playground.cluster.session import Session
 from playground.config.default_cluster import named_cluster
 from playground.config.variation import varied
+from playground.debugger.saved_runs.restoring import restored_branches
 from playground.debugger.saved_runs.saving import origin_of
 from playground.debugger.sharing.script_links import pack
+from playground.debugger.sharing.sharing import read_stored
 from playground.io.folders import state_folder
+from playground.io.release import this_release
 from playground.runner.run import played
 from playground.scripts.files.scenario import load, read_file
 from playground.scripts.files.script_comments import commentary_of, tiles_in
@@ -370,6 +376,162 @@ def test_a_script_that_is_saved_again_checks_and_shows_the_same(user, opening, l
     script = Path("again.chaos").read_text()
     assert outcome_of(script) == outcome_of(CHECKED)
     assert comments_of(script) == comments_of(CHECKED)
+
+
+EVERYTHING = f"""\
+# Does a booking survive the leader?
+# Three servers store one key.
+# tiles: raft
+set services=["ring", "raft"]
+set nodes=3
+set expect.settle=7s
+set expect.may_fail=liveness
+wait 600ms
+let old = leader(raft)
+# Next, a follower crashes.
+{QUESTION}kill follower(raft)
+wait 100ms
+show leader(raft)
+# Next, it restarts.
+restart it
+wait 100ms
+expect leader(raft) == old
+# The end.
+"""
+
+
+def contents_of(script):
+    return comments_of(script), questions_of(script), outcome_of(script)
+
+
+def use_dashboard(user, opening, *lines):
+    """Open the dashboard, enter the lines and quit. Return the first message in the status line."""
+    seen = []
+
+    async def actions(app, pilot):
+        await pilot.pause()
+        seen.append(app.main.status.plain)
+        for line in lines:
+            main = app.main
+            answer(app, line)
+            while line.startswith("load ") and (app.main is main or not app.main.is_mounted):
+                await pilot.pause()
+        app.exit(0)
+
+    user(actions)
+    opening()
+    return seen[0]
+
+
+def opening_of(argument):
+    return lambda: open_recording(argument, why=False, check="")
+
+
+def take_recording():
+    """Move the recording that the dashboard has saved into the working directory, and return its name."""
+    (file,) = saved_files("*.json")
+    return str(file.replace("taken.json"))
+
+
+def by_run(user, capfd, *options):
+    _main(["run", "a.chaos", "--save", "a.json", *options])
+    return "a.json"
+
+
+def by_share(user, capfd, *options):
+    _main(["share", "a.chaos", *options])
+    return re.search(r"playground1:\S+", capfd.readouterr().out)[0]
+
+
+def by_dashboard(user, capfd, opening, *lines):
+    use_dashboard(user, OPENINGS[opening], *lines, "save")
+    return take_recording()
+
+
+SAVINGS = {
+    "run --save": (by_run,),
+    "share --line": (by_share, "--line"),
+    "share --at": (by_share, "--at", "650ms"),
+    "open and save": (by_dashboard, "open"),
+    "play a part and save": (by_dashboard, "play", "go 650ms"),
+}
+
+
+@pytest.mark.parametrize("way", SAVINGS)
+def test_a_recording_and_the_recording_of_that_hold_everything_that_their_script_had(user, way, capfd):
+    Path("a.chaos").write_text(EVERYTHING)
+    saving, *arguments = SAVINGS[way]
+    use_dashboard(user, opening_of(saving(user, capfd, *arguments)), "save")
+    use_dashboard(user, opening_of(take_recording()), "save again.chaos")
+    assert contents_of(Path("again.chaos").read_text()) == contents_of(EVERYTHING)
+
+
+def test_the_console_loads_a_recording_with_its_script(user, capfd):
+    Path("a.chaos").write_text(EVERYTHING)
+    use_dashboard(user, lambda: play(small_cluster()), f"load {by_run(user, capfd)}", "save again.chaos")
+    assert contents_of(Path("again.chaos").read_text()) == contents_of(EVERYTHING)
+
+
+def test_a_recording_keeps_the_checks_of_a_script_that_options_have_changed(user, capfd):
+    Path("a.chaos").write_text('set services=["raft"]\nset nodes=3\nwait 500ms\nkill n4\nexpect not up(n4)\n')
+    recording = by_run(user, capfd, "--set", "nodes=4", "--set", "expect.may_fail=liveness")
+    use_dashboard(user, opening_of(recording), "save again.chaos")
+    expect, claims, *_ = outcome_of(Path("again.chaos").read_text())
+    assert (expect.may_fail, claims) == (("liveness",), [(500_000, True)])
+
+
+@pytest.mark.parametrize(("lines", "commands"), [((), 3), (("go 650ms",), 2)], ids=["beside", "branch"])
+def test_the_script_of_a_recording_continues_unless_its_branch_had_left_it(user, lines, commands):
+    Path("a.chaos").write_text(EVERYTHING)
+    use_dashboard(user, OPENINGS["play"], "go 680ms", *lines, "ring: put fruit pear")
+    recordings = {len(read_stored(str(file)).recording.interventions): file for file in saved_files("*.json")}
+    use_dashboard(user, opening_of(str(recordings[2])), "go +200ms", "save again.chaos")
+    script = Path("again.chaos").read_text()
+    assert len(played(read_file(script, "a.chaos")).recording_before_settling.interventions) == commands
+    assert questions_of(script) == questions_of(EVERYTHING)
+
+
+def without_script(path):
+    """Rewrite a recording as release 2.0.0 saved it."""
+    stored = read_stored(path)
+    origin = replace(stored.origin, script=None, release=replace(stored.origin.release, version="2.0.0"))
+    Path(path).write_bytes(save(stored.recording, origin))
+    return path
+
+
+def test_an_older_recording_reports_what_it_is_missing_and_gives_no_question_without_its_name(user, capfd):
+    Path("a.chaos").write_text(
+        EVERYTHING.replace("# Next, it restarts.\n", f"# Next, it restarts.\n{QUESTION.replace('old', 'n1')}")
+    )
+    notice = use_dashboard(user, opening_of(without_script(by_run(user, capfd))), "save again.chaos")
+    assert "title, introduction, tiles, let, expect or show" in notice
+    assert re.search("Omitted from again.chaos: 1 question .* title", "".join(capfd.readouterr()))
+    assert questions_of(Path("again.chaos").read_text())[0][:2] == questions_of(Path("a.chaos").read_text())[1][:2]
+
+
+def test_an_older_recording_still_accepts_its_loss_when_it_is_saved_again(user):
+    released = Path(__file__).parents[1] / "released" / "8456c2d64" / "lost-write.json"
+    use_dashboard(user, opening_of(str(released)), "go end", "save")
+    assert read_stored(take_recording()).origin.verdict == "pass"
+
+
+def test_the_script_in_a_recording_reads_no_file_without_consent(monkeypatch):
+    monkeypatch.delenv("PLAYGROUND_RUN_PROGRAMS")
+    Path("secret.txt").write_text("secret")
+    script = SavedScript('# A title?\nset services=["ring"]\nat 1ms file put secret.txt\n')
+    recording = Recording(read_file('set services=["ring"]\nwait 1s\n', "a.chaos").spec, 1, (), 0)
+    branches = restored_branches(recording, Origin(this_release(), script=script))
+    assert branches.current.script is None
+    assert "secret.txt" in branches.preface.notice
+    assert branches.preface.saved == script
+
+
+def test_a_scenario_that_is_saved_from_a_script_has_its_title_and_accepts_the_same(user):
+    Path("a.chaos").write_text(EVERYTHING)
+    use_dashboard(user, OPENINGS["open"], "save again.toml")
+    saved, original = load("again.toml"), load("a.chaos")
+    assert (saved.title, saved.story, saved.expect.may_fail) == (original.title, original.story, ("liveness",))
+    assert saved.expect.settle == original.expect.settle
 
 
 def test_the_exit_names_the_file_that_is_missing_the_checks_of_its_script(user, capsys):

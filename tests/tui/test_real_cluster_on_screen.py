@@ -108,7 +108,7 @@ def test_a_saved_script_repeats_the_run_without_the_file(topics, appendix):
         board.do("kill b1", then=SECOND)
         board.do("heal", then=SECOND)
         shown = board.run.session.recording()
-        script = Draft.of_screen(board.run, ("broker",)).completed().text()
+        script = Draft.of_screen(board.run, ("broker",)).completed().as_file().text
     again = played(read_file(script, "saved.chaos")).recording
     assert (again.spec, again.seed) == (shown.spec, shown.seed)
     assert again.interventions[: len(shown.interventions)] == shown.interventions

@@ -2,54 +2,47 @@
 
 from __future__ import annotations
 
-from contextlib import suppress
 from typing import NamedTuple
 
 from msgspec.structs import replace
 
-from playground.cluster import Recording, Session
-from playground.config import is_hosted, programs_of
+from algorithms.machine import counted
+from playground.cluster import Recording
 from playground.debugger.sharing import (
     PlacedStep,
     Preface,
     UpcomingCaption,
+    checks_in,
     depends_on_whole_run,
     history_of,
     in_order,
     placed_steps,
+    runs_user_code,
+    script_along,
 )
 from playground.debugger.time_travel import Branch, Caption
-from playground.io import BadInput
-from playground.model import Spec
 from playground.scripts.files import Scenario, is_script
 from playground.scripts.steps import Script
+from playground.text import join_with_and
 from tui.live.live import LiveRun
 
 
 class _Source(NamedTuple):
-    """A scenario, with the cluster of one of its branches and the commands that the user has added to that."""
+    """The script that a branch comes from."""
 
     scenario: Scenario
-    spec: Spec
-    typed: dict[int, str]
     is_unfinished: bool = False
     """Whether the branch has not yet reached some of its captions or checks."""
     upcoming: tuple[UpcomingCaption, ...] = ()
 
-    def play(self, played: Recording) -> Script:
-        """Run the scenario to its end, with the user's commands in `played`, and at least for as long as that."""
-        scenario = self.scenario
-        session = Session(self.spec, played.seed)
-        script = Script(session, scenario.lines, scenario.where, scenario.fault_schedule(played.seed))
-        for index in sorted(self.typed):
-            command = played.interventions[index]
-            script.play_to(command.at, session.run_until)
-            session.run_until(command.at)
-            with suppress(BadInput):
-                session.repeat(command, "save")
-        script.play()
-        session.run_until(max(session.world.now, played.until))
-        return script
+
+class DraftFile(NamedTuple):
+    """The content of a saved script or scenario."""
+
+    text: str
+    is_script: bool
+    omitted: str
+    """What it is missing of the run's source, apart from notes; empty if nothing."""
 
 
 class Draft(NamedTuple):
@@ -59,6 +52,8 @@ class Draft(NamedTuple):
     tiles: tuple[str, ...]
     captions: tuple[Caption, ...]
     preface: Preface
+    scenario: Scenario | None
+    """The script or TOML scenario that the run comes from."""
     source: _Source | None = None
     """Set if the draft must be `completed` with the captions or checks of a script."""
     steps: tuple[PlacedStep, ...] = ()
@@ -68,13 +63,14 @@ class Draft(NamedTuple):
     def of_branch(cls, run: LiveRun, branch: Branch, tiles: tuple[str, ...]) -> Draft:
         """Copy a branch as far as it has been played."""
         preface = run.branches.preface
-        draft = cls(recording_of(run, branch), tiles, tuple(branch.captions), preface)
+        recording = _before_settling(recording_of(run, branch), branch)
+        draft = cls(recording, tiles, tuple(branch.captions), preface, run.branches.scenario or preface.scenario)
         scenario = preface.scenario
         if scenario is None or runs_user_code(draft.recording):
             return draft
         if not (branch.upcoming or depends_on_whole_run(scenario)):
             return draft
-        return draft._replace(source=_Source(scenario, branch.spec, dict(branch.typed)))
+        return draft._replace(source=_Source(scenario))
 
     @classmethod
     def of_screen(cls, run: LiveRun, tiles: tuple[str, ...]) -> Draft:
@@ -102,45 +98,72 @@ class Draft(NamedTuple):
         source = self.source
         if source is None or not (source.is_unfinished or depends_on_whole_run(source.scenario)):
             return self
-        script = source.play(self.recording)
-        draft = self._with_rest(source, script) if source.is_unfinished else self._before_settling(source, script)
+        script, added = script_along(source.scenario, self.recording)
+        script.play()
+        draft = self._with_rest(source, script, added) if source.is_unfinished else self
         steps = placed_steps(source.scenario, script, draft.recording, draft.captions)
         return draft._replace(source=None, steps=tuple(steps))
 
-    def _before_settling(self, source: _Source, script: Script) -> Draft:
-        """Remove the settle phase that a finished run was opened with, since the checks must not see its effect."""
-        count = len(script.session.interventions)
-        settling = self.recording.interventions[count:]
-        if source.typed or not settling or any(note.commands > count for note in self.captions):
-            return self
-        return self._replace(recording=self.recording.first(count).up_to(settling[0].at))
-
-    def _with_rest(self, source: _Source, script: Script) -> Draft:
-        """Extend the draft to the end of the `script`, which has been played from its `source`."""
+    def _with_rest(self, source: _Source, script: Script, added: dict[int, str]) -> Draft:
+        """Extend the draft to the end of the `script`, which has been played with the `added` commands."""
         played = self.recording.interventions
         session = script.session
         # If the user's command chose a node at random, the script's later choices differ, and so does the run.
         if history_of(session.interventions[: len(played)]) != history_of(played):
             return self
-        branch = Branch("", source.spec, script=script, typed=source.typed)
+        branch = Branch("", session.spec, script=script, typed=added)
         branch.captions += self.captions
         branch.upcoming += source.upcoming
         branch.extend_to(session)
         return self._replace(recording=session.recording(), captions=tuple(branch.captions))
 
-    def text(self, path: str = "") -> str | None:
+    def as_file(self, path: str = "") -> DraftFile | None:
         """Format the file at `path`. Without a path, format a script, or return None if none describes the cluster."""
         from playground.debugger.sharing import as_file, script_of_run
+        from playground.teaching.walkthroughs import without_unanswerable_questions
 
         scenario = self.preface.scenario
         inserts = in_order(scenario, self.captions, self.steps) if scenario and self.steps else self.captions
         if path:
-            text: str | None = as_file(self.recording, path, self.tiles, inserts, scenario)
+            text: str | None = as_file(self.recording, path, self.tiles, inserts, self.preface)
         else:
-            text = script_of_run(self.recording, self.tiles, inserts, scenario)
-        if text and is_script(text, path):
-            return self.preface.added_to(text, self.tiles)
-        return text
+            text = script_of_run(self.recording, self.tiles, inserts, self.preface)
+        if text is None:
+            return None
+        if not is_script(text, path):
+            tiles = ["the tiles"] if self.preface.tiles else []
+            return DraftFile(text, is_script=False, omitted=self._omitted((), tiles))
+
+        text, removed = without_unanswerable_questions(text)
+        questions = [f"{counted(removed, 'question')} that it cannot answer"] if removed else []
+        return DraftFile(text, is_script=True, omitted=self._omitted(self.steps, questions))
+
+    def _omitted(self, kept: tuple[PlacedStep, ...], others: list[str]) -> str:
+        """List the `others`, and then what a file with the `kept` steps is missing of the run's source."""
+        omitted = list(others)
+        scenario = self.scenario
+        if scenario is not None:
+            kept_lines = [step.line for step in kept]
+            if checks := sum(line not in kept_lines for line in checks_in(scenario)):
+                omitted.append(f"{counted(checks, 'step')} such as expect or show")
+            if any(line.is_followed for line in scenario.lines):
+                omitted.append('"follow"')
+            if scenario.source and scenario.source.alternatives:
+                omitted.append('"compare"')
+        if self.preface.missing:
+            omitted.append(self.preface.missing)
+        return join_with_and(omitted) if omitted else ""
+
+
+def _before_settling(recording: Recording, branch: Branch) -> Recording:
+    """Remove the settle phase that a finished run was opened with, unless the user has added something after it.
+
+    A script ends with its own settle phase, and its checks must not see the effect of an earlier one.
+    """
+    count = branch.settles_from
+    if count is None or branch.typed or any(note.commands > count for note in branch.captions):
+        return recording
+    return recording.first(count).up_to(branch.interventions[count].at)
 
 
 def recording_of(run: LiveRun, branch: Branch) -> Recording:
@@ -148,8 +171,3 @@ def recording_of(run: LiveRun, branch: Branch) -> Recording:
     if branch is run.branches.current and not run.is_past:
         return run.session.recording()
     return replace(branch.recording(run.session.seed), plant=run.session.plant)
-
-
-def runs_user_code(recording: Recording) -> bool:
-    """Return whether a replay would run the user's code, which cannot run in two threads at once."""
-    return is_hosted(recording.spec) or bool(programs_of(recording.spec))

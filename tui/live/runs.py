@@ -20,7 +20,7 @@ from msgspec.structs import replace
 
 from playground.cluster import Origin, Recording, Session, play_again
 from playground.debugger.sharing import Preface, upcoming_captions
-from playground.debugger.time_travel import Branch, Keyframe
+from playground.debugger.time_travel import Branch, Branches, Keyframe
 from playground.io import checkpoint
 from playground.model import At, Spec, Wait
 from playground.narration import Opening, opening_of
@@ -211,13 +211,14 @@ def _queue_interventions(run: LiveRun, recording: Recording) -> None:
     run.actor = "step"  # Do not attribute the replayed commands to the user.
 
 
-def loaded(saved: Recording | Scenario, pace: Pace) -> LiveRun:
-    """Create a run from a saved file, and pause it.
+def loaded(saved: Recording | Scenario, pace: Pace, branches: Branches | None = None) -> LiveRun:
+    """Create a run from a saved file, and pause it. `branches` have the script and the notes of a recording.
 
     A recording or a saved session pauses at its last moment, and any other scenario at its first.
     """
     if isinstance(saved, Recording):
         run = new_cluster_run(saved.spec, saved.seed, pace)
+        run.branches = branches or run.branches
         end = saved.until
         _queue_interventions(run, saved)
     else:

@@ -3,23 +3,25 @@
 A run leaves when another one replaces it, and on every exit. Each of its branches is then saved as a recording if the
 user has given a command, and each note that is in no file yet is saved in a script.
 
-A recording's recipe and notes are written immediately. The rest of its record and the scripts need a replay,
+A recording's recipe, script and notes are written immediately. The rest of its record and the scripts need a replay,
 which runs in a job so that no key is lost. The program finishes all these writes before it exits.
 """
 
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterator
 from contextlib import suppress
 from dataclasses import dataclass, field
 from functools import partial
 from pathlib import Path
 from typing import NamedTuple
 
+from msgspec.structs import replace
+
 from algorithms.machine import counted
 from playground.cluster import Origin, Recording, SavedNote, keep_new, keep_recording
-from playground.debugger.sharing import PlacedStep, checks_in
+from playground.debugger.sharing import runs_user_code
 from playground.debugger.time_travel import Branch, Caption
 from playground.io import (
     IN_BROWSER,
@@ -33,11 +35,10 @@ from playground.io import (
     state_folder,
     this_release,
 )
-from playground.scripts.files import SCRIPT_SUFFIX, Expectations, Scenario, is_script
-from playground.text import join_with_and
+from playground.scripts.files import SCRIPT_SUFFIX, Expectations
 from tui.control.controls import Controls
 from tui.control.notes import format_note
-from tui.live.drafts import Draft, recording_of, runs_user_code
+from tui.live.drafts import Draft, recording_of
 from tui.views.dashboard import DashboardView
 
 MARKDOWN_SUFFIXES = (".md", ".markdown")
@@ -119,27 +120,32 @@ class Saving:
         return view.viewpoint.tiles
 
     def expectations(self) -> Expectations | None:
-        """Return what the run's scenario accepts, which a recording's verdict must honour; None without a scenario."""
+        """Return what the run's source accepts, which a recording's verdict must honour; None without a source."""
         from playground.runner import expectations_for_replay
 
-        scenario = self._scenario()
-        return None if scenario is None else expectations_for_replay(scenario)
-
-    def _scenario(self) -> Scenario | None:
-        """Return the scenario that drives the run, or the script whose finished run was opened."""
         branches = self._controls.run.branches
-        return branches.scenario or branches.preface.scenario
+        if scenario := branches.scenario or branches.preface.scenario:
+            return expectations_for_replay(scenario)
+        return Expectations(may_fail=branches.preface.accepted) if branches.preface.accepted else None
+
+    def source_of(self, branch: Branch) -> Origin:
+        """Return an origin with only the script and the notes of a branch."""
+        script = self._controls.run.branches.preface.saved
+        if script is not None:
+            script = replace(script, left_at=branch.steps_until)
+        return Origin(this_release(), notes=tuple(SavedNote(*note) for note in branch.captions), script=script)
 
     def record(self, recording: Recording, branch: Branch | None = None) -> Path:
-        """Save the recipe and the notes of a branch (default: the current one), and return the path. Raises BadInput.
+        """Save the recipe, script and notes of a branch (default: the current one). Return the path. Raises BadInput.
 
         This also registers the write of the rest of the record.
         """
-        captions = (branch or self._controls.run.branches.current).captions
-        commands = len(recording.interventions)
-        notes = tuple(SavedNote(*note) for note in captions if note.at <= recording.until and note.commands <= commands)
-        path = keep_recording(recording, Origin(this_release(), notes=notes))
-        self._writes.results.setdefault(path, _Write(partial(_add_results, recording, notes, self.expectations())))
+        from playground.debugger.saved_runs import with_script
+
+        source = self.source_of(branch or self._controls.run.branches.current)
+        origin = with_script(Origin(this_release()), source, recording)
+        path = keep_recording(recording, origin)
+        self._writes.results.setdefault(path, _Write(partial(_add_results, recording, origin, self.expectations())))
         return path
 
     # ------------------------------------------------------------ on request
@@ -177,23 +183,21 @@ class Saving:
         """
         branches = self._controls.run.branches
         all_notes = _count_notes(branches.all)
-        scenario = self._scenario()
 
         def work() -> _Saved:
             complete = draft.completed()
-            text = complete.text(output.path if output else "")
-            if text is None:
+            file = complete.as_file(output.path if output else "")
+            if file is None:
                 return _Saved(instead)
+            text, is_walkthrough, omitted = file
             if output is None:
                 path = str(keep_new(Path(), "session", SCRIPT_SUFFIX, text.encode()))
             else:
                 path = output.path
                 output.write(text.encode())
 
-            is_walkthrough = is_script(text, path)
             captions = complete.captions if is_walkthrough else ()
             _mark_as_saved(captions, branches.unsaved_notes)
-            omitted = _omitted_lines(scenario, complete.steps if is_walkthrough else ())
             message = _describe_script(path, is_walkthrough, len(captions), all_notes - len(captions), omitted)
             message = saved(path, message + suffix)
             if IN_BROWSER and captions:
@@ -308,13 +312,12 @@ def _keep_notes(draft: Draft, name: str, unsaved: dict[Caption, Branch]) -> _Sav
     if not any(note in unsaved for note in draft.captions):
         return _Saved()
     draft = draft.completed()
-    text = draft.text()
-    assert text is not None, "A note is accepted only if a script can describe the cluster."
-    path = keep_new(_directory(), "session", SCRIPT_SUFFIX, text.encode())
+    file = draft.as_file()
+    assert file is not None, "A note is accepted only if a script can describe the cluster."
+    path = keep_new(_directory(), "session", SCRIPT_SUFFIX, file.text.encode())
     _mark_as_saved(draft.captions, unsaved)
     how_to_play = f"To play {name} with its notes: playground learn {as_argument(str(path))}"
-    omitted = _omitted_lines(draft.preface.scenario, draft.steps)
-    return _Saved(saved(path, ""), (how_to_play, *_reminder(str(path), omitted)))
+    return _Saved(saved(path, ""), (how_to_play, *_reminder(str(path), file.omitted)))
 
 
 def _list_notes(draft: Draft, unsaved: dict[Caption, Branch]) -> list[str]:
@@ -333,20 +336,6 @@ def _count_notes(branches: list[Branch]) -> int:
 def _mark_as_saved(notes: tuple[Caption, ...], unsaved: dict[Caption, Branch]) -> None:
     for note in notes:
         unsaved.pop(note, None)
-
-
-def _omitted_lines(scenario: Scenario | None, kept: Sequence[PlacedStep]) -> str:
-    """Name what a saved file is missing of the scenario, apart from its notes; empty if nothing."""
-    if scenario is None:
-        return ""
-    kept_lines = [step.line for step in kept]
-    checks = sum(line not in kept_lines for line in checks_in(scenario))
-    omitted = [f"{counted(checks, 'step')} such as expect or show"] if checks else []
-    if any(line.is_followed for line in scenario.lines):
-        omitted.append('"follow"')
-    if scenario.source and scenario.source.alternatives:
-        omitted.append('"compare"')
-    return join_with_and(omitted) if omitted else ""
 
 
 def _reminder(path: str, omitted_lines: str) -> Iterator[str]:
@@ -381,10 +370,10 @@ def _next_steps(path: str, is_walkthrough: bool) -> Iterator[str]:
         yield f"To send it as a link: playground share {file}"
 
 
-def _add_results(recording: Recording, notes: tuple[SavedNote, ...], expect: Expectations | None) -> _Saved:
+def _add_results(recording: Recording, source: Origin, expect: Expectations | None) -> _Saved:
     from playground.debugger.saved_runs import keep_with_record
 
-    path = keep_with_record(recording, notes=notes, expect=expect)
+    path = keep_with_record(recording, source=source, expect=expect)
     return _Saved(saved(path, f"saved: {path}"))
 
 

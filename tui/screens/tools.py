@@ -16,6 +16,7 @@ from textual.message import Message
 from textual.screen import Screen
 
 from playground.cluster import Origin, Recording, keep_picture
+from playground.debugger.time_travel import Branches
 from playground.io import IN_BROWSER, BadInput, Output, as_argument, hint, tell_page
 from playground.scripts.files import Scenario, load
 from tui.control.console import verbs
@@ -38,13 +39,19 @@ class Loaded(Message):
     """
 
     def __init__(
-        self, run: Recording | Scenario, words: str, saved_run: tuple[str, ...] = (), plays: bool = False
+        self,
+        run: Recording | Scenario,
+        words: str,
+        saved_run: tuple[str, ...] = (),
+        plays: bool = False,
+        branches: Branches | None = None,
     ) -> None:
         super().__init__()
         self.run = run
         self.words = words
         self.saved_run = saved_run
         self.plays = plays
+        self.branches = branches
 
 
 class LessonChosen(Message):
@@ -124,8 +131,6 @@ class Tools:
 
     def _load(self, argument: str) -> str | None:
         """Whatever can fail does so here, while the present run is still there."""
-        from playground.debugger.saved_runs import playable
-
         if re.fullmatch(r"[\d.]+x?", argument) and not os.path.exists(argument):
             return None  # This is the cluster's command, which sets the rate of its clients.
         if self.irreplaceable:
@@ -133,18 +138,13 @@ class Tools:
             raise BadInput(f"{self.irreplaceable}; {how}")
         if not argument:
             raise BadInput('usage: load FILE, as in "load mine.toml"')
-        return self._controls.jobs.work_out(
-            "loading",
-            lambda: playable(argument.strip('"')),
-            lambda found: self._replace_run(found.run, found.saved_run),
-        )
+        return self._controls.jobs.work_out("loading", partial(_read_run, argument.strip('"')), self._replace_run)
 
-    def _replace_run(self, found: Recording | Scenario, saved_run: tuple[str, ...] = (), plays: bool = False) -> str:
+    def _replace_run(self, event: Loaded) -> str:
         if IN_BROWSER:
-            refuse_programs(found.spec, "this scenario" if isinstance(found, Scenario) else "this run")
-        words = "" if plays else "Loaded."
-        self._screen.app.post_message(Loaded(found, words, saved_run, plays))
-        return words
+            refuse_programs(event.run.spec, "this scenario" if isinstance(event.run, Scenario) else "this run")
+        self._screen.app.post_message(event)
+        return event.words
 
     def action_library(self, words: str = "") -> None:
         """Open the list of lessons and scenarios, with a search for `words` if there are any."""
@@ -168,7 +168,7 @@ class Tools:
             course = Course(item.folder) if item.folder else Course(language=self.language)
             self._screen.app.post_message(LessonChosen(LessonSession(course, item.name, ProgressStore())))
         else:
-            self._replace_run(load(item.scenario), plays=True)
+            self._replace_run(Loaded(load(item.scenario), "", plays=True))
 
     def action_practice(self) -> None:
         """Open practice on the systems of the lesson."""
@@ -211,7 +211,9 @@ class Tools:
             output.write(html.encode())
             return saved(path, f"saved: open {as_argument(path)} in a browser")
 
-        export = partial(render_film_page, runs, "A session on the screen", tiles=self._controls.view.viewpoint.tiles)
+        sources = {branch.name: self.saving.source_of(branch) for branch in run.branches.all}
+        tiles = self._controls.view.viewpoint.tiles
+        export = partial(render_film_page, runs, "A session on the screen", saved=sources, tiles=tiles)
         return self._controls.jobs.work_out("exporting the page", export, write)
 
     # ------------------------------------------------------------ the clipboard
@@ -224,7 +226,7 @@ class Tools:
         self._voice.say(copied(self._screen.app, self._controls.view.text()))
 
     def _share(self, _: str) -> str:
-        from playground.debugger.saved_runs import origin_of
+        from playground.debugger.saved_runs import origin_of, with_script
         from playground.debugger.sharing import as_line
 
         run = self._recording
@@ -233,11 +235,22 @@ class Tools:
             pack = partial(_packed_walkthrough, draft)
             return self._controls.jobs.work_out("preparing to share", pack, partial(_shared_script, self._screen.app))
 
+        source = self.saving.source_of(self._controls.run.branches.current)
+
         def copy(origin: Origin) -> str:
-            return shared(self._screen.app, as_line(run, origin))
+            return shared(self._screen.app, as_line(run, with_script(origin, source, run)))
 
         work = partial(origin_of, run, whole=False, expect=self.saving.expectations())
         return self._controls.jobs.work_out("preparing to share", work, copy)
+
+
+def _read_run(argument: str) -> Loaded:
+    """Read the run that the console's `load` names. Call this in a job. Raises BadInput."""
+    from playground.debugger.saved_runs import playable, restored_branches
+
+    run, saved_run, origin = playable(argument)
+    branches = restored_branches(run, origin) if isinstance(run, Recording) and origin is not None else None
+    return Loaded(run, "Loaded.", saved_run, branches=branches)
 
 
 def _new_file(verb: str, path: str) -> Output:
@@ -257,10 +270,10 @@ def _packed_walkthrough(draft: Draft) -> str:
     from playground.debugger.sharing import pack
     from playground.teaching.walkthroughs import linked_walkthrough
 
-    script = draft.completed().text()
+    script = draft.completed().as_file()
     if script is None:
         raise BadInput("no chaos script can describe this cluster, so its notes cannot be shared")
-    packed = pack(script, "session.chaos")
+    packed = pack(script.text, "session.chaos")
     linked_walkthrough(packed)
     return packed
 

@@ -7,7 +7,7 @@ from typing import NamedTuple
 import click
 from msgspec.structs import replace
 
-from playground.cluster import Recording, StoredRun, Unplayable
+from playground.cluster import Origin, Recording, StoredRun, Unplayable
 from playground.debugger import expectations_of
 from playground.debugger.saved_runs import (
     CheckedReplay,
@@ -17,13 +17,24 @@ from playground.debugger.saved_runs import (
     compare,
     compare_and_check,
     is_known,
+    script_of,
     unplayable_account,
     unverified,
     whole_account,
     with_advice,
 )
 from playground.debugger.sharing import stored_or_scenario
-from playground.io import ANOTHER_RUN, BadInput, NothingFails, RunFailed, brief, read_duration, showing_progress, tell
+from playground.io import (
+    ANOTHER_RUN,
+    BadInput,
+    NothingFails,
+    RunFailed,
+    brief,
+    read_duration,
+    showing_progress,
+    tell,
+    this_release,
+)
 from playground.runner import Run
 from playground.scripts.files import Expectations, Scenario, announce_cost, edited
 from playground.system_api import planted_now, with_bug
@@ -48,6 +59,14 @@ class OpenRun(NamedTuple):
     def expect(self) -> Expectations:
         """Which of its checks must fail, and which may."""
         return expectations_of(self.scenario or self.run, self.stored and self.stored.origin)
+
+    @property
+    def source(self) -> Origin:
+        """An origin with the script that the run was made from, and with the notes of a stored run."""
+        if self.stored is not None:
+            return self.stored.origin
+        scenario = self.scenario or self.run
+        return script_of(scenario) if isinstance(scenario, Scenario) else Origin(this_release())
 
     def varied(self, profile: str | None, given: str | None, settings: Sequence[str] = ()) -> OpenRun:
         """The run with the options `--profile`, `--input` and `--set` of `playground run`. Raises BadInput."""

@@ -17,7 +17,7 @@ from nodes.observation import Observer, Watch
 from playground.checks import CheckResult
 from playground.cli.event_options import FILE
 from playground.cli.handlers.run_options import Options
-from playground.cluster import Origin, SavedNote, save
+from playground.cluster import Origin, save
 from playground.io import Output, visible
 from playground.model import Spec
 from playground.record import RunRecord
@@ -71,14 +71,9 @@ class Recorders:
             self.origin.follow(run.session)
 
     def recording_with_record(self, run: Run, result: RunRecord) -> bytes:
-        """Return the content of the file of `--save`. A script's captions become its notes."""
-        from playground.scripts.files import commentary_of
-        from playground.teaching.walkthroughs import stops_at
-
+        """Return the content of the file of `--save`."""
         assert self.origin is not None, "--save was given, and nothing was recorded"
-        captions = commentary_of(run.scenario.script_text).captions if run.has_ended else ()
-        notes = tuple(SavedNote(*stop.position, stop.text, stop.comment.markup) for stop in stops_at(captions, run))
-        return save(run.recording, msgspec.structs.replace(self.origin.origin(run, result), notes=notes)) + b"\n"
+        return save(run.recording, self.origin.origin(run, result)) + b"\n"
 
     def origin_after_error(self, run: Run, error: Exception) -> Origin:
         """Return the record of a run that an error has aborted before its checks."""

@@ -152,39 +152,28 @@ def open_recording(run: str, why: bool, check: str, seed: int | None = None, set
 
         if not show_film(told, found.stored.recording):
             return found.code
-    from tui.app import ScriptComments
     from tui.app import play as show
 
     with found.playing():
         if found.divergence is not None:
             with showing_progress("Running"):
                 recording = recorded(found.run)
-            return show(recording=recording, saved_run=found.saved_run())
+            return show(recording=recording, saved_run=found.saved_run(), origin=found.source)
         if why or check:
             with showing_progress("Looking for the violation"):
                 recording, violation = fatal_moment(found.run, check, found.expect)
-            return show(recording=recording, violation=violation)
+            return show(recording=recording, violation=violation, origin=found.source)
         if isinstance(found.run, Recording):
             origin = found.stored.origin if found.stored else None
-            return show(recording=found.run, origin=origin, comments=ScriptComments.saved_in(origin))
+            return show(recording=found.run, origin=origin)
         return _show_finished(found.run)
 
 
 def _show_finished(scenario: Scenario) -> int:
-    """Run a scenario and show its result, with a script's captions as notes. Returns the exit code."""
-    from playground.debugger.saved_runs import OriginRecorder
-    from playground.debugger.sharing import Preface
-    from playground.debugger.time_travel import Caption
-    from playground.runner import played
-    from playground.scripts.files import commentary_of
-    from playground.teaching.walkthroughs import stops_at
-    from tui.app import ScriptComments
+    """Run a scenario, and show it as its recording would be shown. Returns the exit code."""
+    from playground.debugger.saved_runs import stored_run_of
     from tui.app import play as show
 
-    recorder = OriginRecorder(scenario.spec, whole=False)
     with showing_progress(f"Running {scenario.name}"):
-        run = played(scenario, recorder.observers)
-    origin = recorder.origin(run, run.result())
-    stops = stops_at(commentary_of(scenario.script_text).captions, run)
-    captions = [Caption(*stop.position, stop.text, stop.comment.markup) for stop in stops]
-    return show(recording=run.recording, origin=origin, comments=ScriptComments(Preface.of(scenario), captions))
+        stored = stored_run_of(scenario)
+    return show(recording=stored.recording, origin=stored.origin)

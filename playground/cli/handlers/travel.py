@@ -9,7 +9,7 @@ from msgspec.structs import replace
 from algorithms.machine import counted
 from playground.cli.handlers.opening import opened
 from playground.cluster import Recording
-from playground.debugger.saved_runs import origin_of, stored_run_of
+from playground.debugger.saved_runs import origin_of, stored_run_of, with_script
 from playground.debugger.sharing import as_line, moment_of, site_address
 from playground.debugger.time_travel import Divergence, divergence, with_settings
 from playground.experiments import Column, Experiment, Variant, unjudged
@@ -52,7 +52,8 @@ def share(
         say(prefix + as_line(played.recording, played.origin))
     else:
         moment = moment_of(run, at)
-        say(prefix + as_line(moment, origin_of(moment, whole=False, expect=found.expect)))
+        origin = origin_of(moment, whole=False, expect=found.expect)
+        say(prefix + as_line(moment, with_script(origin, found.source, moment)))
     return found.code
 
 

@@ -1,7 +1,7 @@
 """Whether a stored run still replays as it was saved, and what to tell the user if it does not.
 
 Start with `saving`, which creates the record of a run. `comparing` compares a replay with that record, and `telling`
-describes a run from its record alone.
+describes a run from its record alone. `restoring` reads its script and its notes for the dashboard.
 
 The format of the file is not here, but in `playground.cluster.recording`.
 
@@ -24,6 +24,7 @@ lazy from .comparing import (
     with_advice,
 )
 lazy from .loading import NOT_SAVED, playable
+lazy from .restoring import restored_branches
 lazy from .saving import (
     OriginRecorder,
     how_to_replay,
@@ -32,7 +33,9 @@ lazy from .saving import (
     only_allowing,
     origin_of,
     report_line,
+    script_of,
     stored_run_of,
+    with_script,
 )
 lazy from .telling import (
     Account,

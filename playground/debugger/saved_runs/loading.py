@@ -2,7 +2,7 @@
 
 from typing import NamedTuple
 
-from playground.cluster import Recording, Unplayable
+from playground.cluster import Origin, Recording, Unplayable
 from playground.debugger.saved_runs.comparing import applicable, compare
 from playground.debugger.saved_runs.telling import whole_account
 from playground.debugger.sharing import stored_or_scenario
@@ -18,6 +18,7 @@ class Playable(NamedTuple):
 
     run: Recording | Scenario
     saved_run: tuple[str, ...] = ()
+    origin: Origin | None = None
 
 
 def playable(argument: str) -> Playable:
@@ -38,6 +39,6 @@ def _playable(argument: str) -> Playable:
         raise BadInput(f'this run has the planted bug "{brief(run.plant)}"; {way}')
     divergence = compare(found)
     if divergence is None:
-        return Playable(run)
+        return Playable(run, origin=found.origin)
     run, ending = applicable(run)
-    return Playable(run, whole_account(found, divergence, ending))
+    return Playable(run, whole_account(found, divergence, ending), found.origin)

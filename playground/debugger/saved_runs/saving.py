@@ -1,7 +1,7 @@
 """Creates the record of a run, its `Origin`, for the file that stores it."""
 
 from bisect import bisect_left
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from contextlib import suppress
 from pathlib import Path
 
@@ -30,6 +30,7 @@ from playground.cluster import (
     replace_record,
 )
 from playground.cluster.event_log import RunLog, json_lines, together, violations
+from playground.debugger.sharing import Preface, upcoming_captions
 from playground.io import BadInput, RunFailed, brief, this_release
 from playground.model import Spec
 from playground.record import LIVENESS, STEPS, RunRecord, outcome_of
@@ -91,6 +92,8 @@ class OriginRecorder:
         files, libraries = fingerprint_of(running.session.spec)
         checkpoints = self._checkpoints.up_to(end)
         origin = Origin(this_release(), *verdict_of(checks), checkpoints, files=files, libraries=libraries)
+        source = script_of(running)
+        origin = replace(origin, script=source.script, notes=source.notes)
         if self._log is not None:
             history = _packed_history(running, result.not_done)
             events = _packed_events(self._log, checks, end)
@@ -107,7 +110,7 @@ class OriginRecorder:
         else:
             crash = error if isinstance(error, Crash) else Crash(error, running.recording)
             checks = [crash.as_check()]
-        origin = Origin(this_release(), *verdict_of(checks))
+        origin = Origin(this_release(), *verdict_of(checks), script=Preface.of(running.scenario).saved)
         if self._log is not None:
             # The exception may have come from the event log or the history, and the run must be saved all the same.
             with suppress(Exception):
@@ -115,6 +118,35 @@ class OriginRecorder:
             with suppress(Exception):
                 origin = replace(origin, history=_packed_history(running, ()))
         return origin
+
+
+def script_of(run: Run | Scenario) -> Origin:
+    """Return an origin with only the chaos script, if there is one. A finished run also has its captions as notes."""
+    if isinstance(run, Scenario):
+        return Origin(this_release(), script=Preface.of(run).saved)
+    notes = tuple(_captions_of(run)) if run.has_ended else ()
+    return replace(script_of(run.scenario), notes=notes)
+
+
+def _captions_of(run: Run) -> Iterator[SavedNote]:
+    """Place each caption at the start of the step below it, or at the end of the steps if there is none."""
+    for caption in upcoming_captions(run.scenario):
+        if caption.step is None:
+            steps = run.recording_before_settling
+            yield SavedNote(steps.until, len(steps.interventions), caption.text, caption.markup)
+        elif start := run.script.starts.get(caption.step):
+            yield SavedNote(start.at, start.commands, caption.text, caption.markup)
+
+
+def with_script(origin: Origin, source: Origin, recording: Recording) -> Origin:
+    """Give a recording's origin the script and the notes of `source`, which belongs to the same or a longer run."""
+    return replace(origin, script=source.script, notes=notes_within(source, recording))
+
+
+def notes_within(origin: Origin, recording: Recording) -> tuple[SavedNote, ...]:
+    """Return the notes that the recording reaches."""
+    commands = len(recording.interventions)
+    return tuple(note for note in origin.notes if note.at <= recording.until and note.commands <= commands)
 
 
 def report_line(result: RunRecord) -> bytes:
@@ -168,17 +200,18 @@ def only_allowing(expect: Expectations, recording: Recording) -> Expectations:
 def keep_with_record(
     recording: Recording,
     result: RunRecord | None = None,
-    notes: tuple[SavedNote, ...] = (),
+    source: Origin | None = None,
     expect: Expectations | None = None,
 ) -> Path:
     """Save a run among the user's files, with the verdict that `origin_of` gives, and return its path. Raises BadInput.
 
-    The recipe and the notes are written first, because the replay for the record may be interrupted. A file that
-    already has the run keeps its record, which may be that of an earlier release.
+    The recipe, and the script and notes of `source`, are written first, because the replay for the record may be
+    interrupted. A file that already has the run keeps its record, which may be that of an earlier release.
     """
-    path = keep_recording(recording, Origin(this_release(), notes=notes))
+    source = source or Origin(this_release())
+    path = keep_recording(recording, source)
     if not has_events(path):
-        replace_record(path, recording, replace(origin_of(recording, result, expect=expect), notes=notes))
+        replace_record(path, recording, with_script(origin_of(recording, result, expect=expect), source, recording))
     return path
 
 

@@ -6,8 +6,17 @@
 
 # mypy: implicit-reexport
 lazy from .as_script import accepting, as_file, header_of, script_of_run
+lazy from .final_outcomes import runs_user_code
 lazy from .links import Address, address_in, read_address, script_in
-lazy from .script_checks import PlacedStep, checks_in, depends_on_whole_run, history_of, in_order, placed_steps
+lazy from .script_checks import (
+    PlacedStep,
+    checks_in,
+    depends_on_whole_run,
+    history_of,
+    in_order,
+    placed_steps,
+    script_along,
+)
 lazy from .script_links import (
     LOCAL_SITE,
     SITE_VARIABLE,

@@ -12,6 +12,7 @@ from playground.cluster import Intervention, Recording, Session, adds_node, carr
 from playground.config import CLUSTERS, TILES, differences, key_of, named_cluster, varied
 from playground.debugger.sharing.final_outcomes import final_outcomes
 from playground.debugger.sharing.script_checks import PlacedStep
+from playground.debugger.sharing.script_notes import Preface
 from playground.debugger.sharing.sharing import as_scenario, timed_step, timed_steps
 from playground.debugger.time_travel import Caption
 from playground.io import SIGNATURE, VERSION, BadInput, write_duration
@@ -32,37 +33,61 @@ from playground.model import (
     request_of,
 )
 from playground.record import may_fail_line
-from playground.scripts.files import SETTLE_KEY, Scenario, as_comment, read_scenario, script_scenario, tiles_comment
+from playground.runner import check_names
+from playground.scripts.files import (
+    SETTLE,
+    SETTLE_KEY,
+    Scenario,
+    as_comment,
+    read_scenario,
+    script_scenario,
+    tiles_comment,
+)
 
 TITLE = "A session on the screen"
 ADD_NODE = "add node"
 MARKER = f"{SIGNATURE} {VERSION}"
 """Tells a reader that the steps repeat a recording (see `saved_steps`)."""
+NO_PREFACE = Preface()
+NO_WAIT = "wait 0s\n"
+"""A script needs a step, and one that starts with a check would get a warm-up that the run did not have."""
 
 Inserts = Sequence[Caption | PlacedStep]
 """The captions and the steps that go between the commands. They lie within the run, and are in its order."""
 
 
 def script_of_run(
-    run: Recording, seen: Collection[str] = (), captions: Inserts = (), source: Scenario | None = None
+    run: Recording, seen: Collection[str] = (), captions: Inserts = (), preface: Preface = NO_PREFACE
 ) -> str | None:
     """A script with the same history up to the run's end; None if `use` and `set` cannot describe its cluster.
 
     Its report has at least the services that the user has `seen`. Its walkthrough shows their tiles, and stops at the
-    `captions`. It keeps the `set expect.` lines of the script that is the run's `source`.
+    `captions`. It keeps the comments and the `set expect.` lines of the `preface`.
     """
+    source = preface.scenario
     header = header_of(run, source)
     if not header:
         return None
     steps, may_fail = _steps(run, header, captions)
-    if source is not None:
-        may_fail = tuple(dict.fromkeys((*source.expect.may_fail, *may_fail)))
-        if SETTLE_KEY in source.script_text:
-            header = header.removesuffix("\n") + f"set {SETTLE_KEY}={write_duration(source.expect.settle)}\n\n"
-    header = accepting(header, may_fail)
+    if (settle := _stated_settle(preface)) is not None:
+        header = header.removesuffix("\n") + f"set {SETTLE_KEY}={write_duration(settle)}\n\n"
+    header = accepting(header, _all_accepted(run, preface, may_fail))
     if seen and not _has_usual_tiles(run, seen):
         header = header.removesuffix("\n") + tiles_comment(tuple(seen)) + "\n"
-    return header + steps
+    return preface.added_to(header + steps, tuple(seen))
+
+
+def _stated_settle(preface: Preface) -> int | None:
+    """Return the time to recover (us), if the original script sets it."""
+    source = preface.scenario
+    return source.expect.settle if source is not None and SETTLE_KEY in source.script_text else None
+
+
+def _all_accepted(run: Recording, preface: Preface, may_fail: Sequence[str]) -> tuple[str, ...]:
+    """Return the checks that the run's source allows to fail, followed by those in `may_fail`."""
+    stated = preface.accepted if preface.scenario is None else preface.scenario.expect.may_fail
+    known = check_names(run.spec)  # Other settings may have removed a check.
+    return tuple(dict.fromkeys((*(name for name in stated if name in known), *may_fail)))
 
 
 def accepting(header: str, checks: Sequence[str]) -> str:
@@ -95,29 +120,45 @@ def _header(name: str, settings: Sequence[str], seed: int | str) -> str:
 
 
 def as_file(
-    run: Recording, path: str, seen: Collection[str] = (), captions: Inserts = (), source: Scenario | None = None
+    run: Recording, path: str, seen: Collection[str] = (), captions: Inserts = (), preface: Preface = NO_PREFACE
 ) -> str:
-    """A script, unless the path ends in .toml or the cluster needs TOML. Only a script uses the last two arguments."""
+    """A script, unless the path ends in .toml or the cluster needs TOML. Only a script has the `captions`."""
     if not path.lower().endswith(".toml"):
-        return script_of_run(run, seen, captions, source) or _as_full_scenario(run)
+        return script_of_run(run, seen, captions, preface) or _as_full_scenario(run, preface)
     if any(service.name in seen for service in run.spec.services[TILES:]):
-        return _as_full_scenario(run)  # With a preset, the brief report would omit that service.
+        return _as_full_scenario(run, preface)  # With a preset, the brief report would omit that service.
     match _cluster_of(run):
         case (name, []):
-            steps, may_fail = _steps(run, header_of(run))
-            tables: dict[str, object] = {"title": TITLE, "use": name, "seed": run.seed, "steps": steps}
-            if may_fail:
-                tables["expect"] = {"may_fail": may_fail}
-            return f"{MARKER}\n" + tomli_w.dumps(tables, multiline_strings=True)
-    return _as_full_scenario(run)
+            return _as_scenario_on_preset(run, name, preface)
+    return _as_full_scenario(run, preface)
 
 
-def _as_full_scenario(run: Recording) -> str:
+def _as_scenario_on_preset(run: Recording, preset: str, preface: Preface) -> str:
+    steps, may_fail = _steps(run, header_of(run))
+    expect: dict[str, object] = {}
+    if (settle := _stated_settle(preface)) is not None:
+        expect["settle"] = write_duration(settle)
+    if accepted := _all_accepted(run, preface, may_fail):
+        expect["may_fail"] = accepted
+
+    tables: dict[str, object] = {"title": preface.title or TITLE}
+    if preface.introduction:
+        tables["story"] = "\n\n".join(preface.introduction)
+    tables |= {"use": preset, "seed": run.seed, "steps": steps}
+    if expect:
+        tables["expect"] = expect
+    return f"{MARKER}\n" + tomli_w.dumps(tables, multiline_strings=True)
+
+
+def _as_full_scenario(run: Recording, preface: Preface) -> str:
     def read(draft: Recording) -> Scenario:
         return read_scenario(as_scenario(draft, TITLE), TITLE, "save")
 
     outcomes = final_outcomes(run, read)
-    return as_scenario(outcomes.run, TITLE, may_fail=outcomes.may_fail)
+    settle = _stated_settle(preface) or SETTLE
+    story = "\n\n".join(preface.introduction)
+    accepted = _all_accepted(run, preface, outcomes.may_fail)
+    return as_scenario(outcomes.run, preface.title or TITLE, settle, story, accepted)
 
 
 def _cluster_of(run: Recording) -> tuple[str, list[str]] | None:
@@ -180,7 +221,7 @@ def _steps(run: Recording, header: str, captions: Inserts = ()) -> tuple[str, tu
     by_place = dict(_actions(run))
     actions, may_fail = final_outcomes(replace(run, interventions=tuple(by_place.values())), read)
     if not captions:
-        return timed_steps(actions), may_fail
+        return timed_steps(actions) or NO_WAIT, may_fail
 
     last_command = actions.interventions[-1:]
     if last_command and captions[-1].commands > max(by_place) and last_command[0].at == run.until:
@@ -190,7 +231,11 @@ def _steps(run: Recording, header: str, captions: Inserts = ()) -> tuple[str, tu
         actions = replace(actions, until=run.until + aftermath.duration)
     places = list(by_place)
     renumbered = [caption._replace(commands=bisect_left(places, caption.commands)) for caption in captions]
-    return "".join(_captioned_steps(actions, renumbered)).lstrip("\n"), may_fail
+    steps = "".join(_captioned_steps(actions, renumbered))
+    starts_with_check = any(isinstance(item, PlacedStep) and item.at == item.commands == 0 for item in captions)
+    if starts_with_check or not timed_steps(actions):
+        steps = NO_WAIT + steps
+    return steps.lstrip("\n"), may_fail
 
 
 def _captioned_steps(run: Recording, captions: Inserts) -> Iterator[str]:

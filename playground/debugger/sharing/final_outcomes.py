@@ -31,12 +31,17 @@ class FinalOutcomes(NamedTuple):
     """The checks that fail because of a documented weakness, and that the scenario must therefore accept."""
 
 
+def runs_user_code(recording: Recording) -> bool:
+    """Return whether a replay would run the user's code, which cannot run in two threads at once."""
+    return is_hosted(recording.spec) or bool(programs_of(recording.spec))
+
+
 def final_outcomes(run: Recording, read: Callable[[Recording], Scenario]) -> FinalOutcomes:
     """Run a recording to its end as a scenario. `read` gives the scenario that a recording is saved as.
 
     A run with a planted bug or a user's code is returned unchanged, because it cannot be repeated in a second thread.
     """
-    if run.plant or is_hosted(run.spec) or programs_of(run.spec):
+    if run.plant or runs_user_code(run):
         return FinalOutcomes(run)
 
     has_requests = any(isinstance(parse(command.text), Ask) for command in run.interventions)

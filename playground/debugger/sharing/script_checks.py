@@ -5,10 +5,12 @@ number of commands.
 """
 
 from collections.abc import Iterator, Sequence
+from contextlib import suppress
 from typing import NamedTuple
 
-from playground.cluster import Intervention, Recording
+from playground.cluster import Intervention, Recording, Session
 from playground.debugger.time_travel import Caption
+from playground.io import BadInput
 from playground.language import write_step
 from playground.model import Expect, ExpectFor, Let, Line, Show, Sometimes, WaitUntil
 from playground.scripts.conditions import asks_for_figures
@@ -41,6 +43,26 @@ def depends_on_whole_run(scenario: Scenario) -> bool:
 
 def _has_questions(scenario: Scenario) -> bool:
     return any(comment.question for comment in commentary_of(scenario.script_text).captions)
+
+
+def script_along(scenario: Scenario, run: Recording) -> tuple[Script, dict[int, str]]:
+    """Play a script up to the end of a recording, and add the recorded commands that its steps do not give.
+
+    Also return those commands by their indexes. They came from the user, or from options such as `--profile`.
+    """
+    session = Session(run.spec, run.seed)
+    script = Script(session, scenario.lines, scenario.where, scenario.fault_schedule(run.seed))
+    added = {}
+    for index, command in enumerate(run.interventions):
+        script.play_to(command.at, session.run_until)
+        session.run_until(command.at)
+        if len(session.interventions) == index:
+            added[index] = command.text
+            with suppress(BadInput):
+                session.repeat(command, "save")
+    script.play_to(run.until, session.run_until)
+    session.run_until(run.until)
+    return script, added
 
 
 def placed_steps(scenario: Scenario, script: Script, run: Recording, notes: Sequence[Caption]) -> list[PlacedStep]:

@@ -7,6 +7,7 @@ commands can change how long the steps above it take.
 from collections.abc import Collection
 from typing import NamedTuple
 
+from playground.cluster import SavedScript
 from playground.model import At, Spec
 from playground.scripts.files import Scenario, as_comment, commentary_of, tiles_comment, tiles_in
 from playground.scripts.steps import Script
@@ -57,21 +58,32 @@ def upcoming_captions(scenario: Scenario) -> list[UpcomingCaption]:
 
 
 class Preface(NamedTuple):
-    """The comments that apply to a whole script: its title, the paragraphs of its introduction, and its tiles."""
+    """What applies to a whole script: its title, the paragraphs of its introduction, its tiles and its source."""
 
     title: str = ""
     introduction: tuple[str, ...] = ()
     tiles: tuple[str, ...] = ()
     scenario: Scenario | None = None
     """The script itself, whose checks and expectations a saved script keeps too."""
+    saved: SavedScript | None = None
+    """The script as a recording stores it."""
+    accepted: tuple[str, ...] = ()
+    """The checks that may fail, if there is no script that names them."""
+    missing: str = ""
+    """What the recording from which the run was opened may have lost of its source."""
+    notice: str = ""
+    """The sentence that reports such a loss when the recording is opened."""
 
     @classmethod
     def of(cls, scenario: Scenario) -> Preface:
-        """Read the preface of a scenario. It is empty unless that is a chaos script."""
+        """Read the preface of a scenario. Only a chaos script has more than the checks that it accepts."""
         text = scenario.script_text
+        if not text:
+            return cls(accepted=(*scenario.expect.fails, *scenario.expect.may_fail))
         introduction = tuple(commentary_of(text).introduction)
         tiles = _services(tiles_in(text), scenario.spec)
-        return cls(scenario.question, introduction, tiles, scenario if text else None)
+        saved = SavedScript(text, scenario.stated if scenario.is_edited else (), scenario.expect.may_fail)
+        return cls(scenario.question, introduction, tiles, scenario, saved)
 
     def added_to(self, script: str, tiles: tuple[str, ...]) -> str:
         """Return a saved script with this preface. `tiles` replace the preface's own, if it has any."""

@@ -55,6 +55,8 @@ class Branch:
     """The steps of a scenario that are to come after `end`."""
     steps_until: int | None = None
     """The instant at which it left the scenario, if it has."""
+    settles_from: int | None = None
+    """If it was opened as a finished run: the number of commands before the settle phase."""
     typed: dict[int, str] = field(default_factory=dict)
     """The commands that a person gave, with their selectors, by their places in `interventions`."""
     keyframes: Keyframes = field(default_factory=Keyframes)

@@ -19,6 +19,7 @@ from playground.debugger.saved_runs import (
     of_the_systems,
     only_allowing,
     unrepeated_checks,
+    with_script,
 )
 from playground.debugger.sharing import as_line
 from playground.export.film.film import MOST_TILES_OF_A_CLIP, film
@@ -91,7 +92,8 @@ def render_film_page(
 
 def _origin(name: str, stored: StoredRun) -> tuple[str, str]:
     """A line for people, and the checkpoints as JSON for programs."""
-    data = msgspec.json.encode({"plant": stored.recording.plant, **msgspec.to_builtins(stored.origin)}).decode()
+    origin = replace(stored.origin, script=None, notes=())
+    data = msgspec.json.encode({"plant": stored.recording.plant, **msgspec.to_builtins(origin)}).decode()
     text = f"{name}: played by {about(stored.record)}; verdict {stored.origin.verdict}; digest {stored.origin.digest}"
     return text, visible_json(data)
 
@@ -164,7 +166,10 @@ def _checked(run: Recording | Scenario, replay: CheckedReplay, saved: Origin | N
         ending = Ending.of_recording(run, saved)
         steps = ending.recording
         result = replace(result, background=in_background(ending.scenario, steps.interventions, checks))
-        return _CheckedRun(run, steps, result, checks, recorder.origin(running, result, checks))
+        origin = recorder.origin(running, result, checks)
+        if saved is not None:
+            origin = with_script(origin, saved, run)
+        return _CheckedRun(run, steps, result, checks, origin)
 
 
 def _verdict(check: CheckResult) -> str:

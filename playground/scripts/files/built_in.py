@@ -114,7 +114,7 @@ def question_of(script: str) -> tuple[str, str]:
         return "", ""
     block = takewhile(lambda line: line.lstrip().startswith("#"), script.split("\n")[title_line - 1 :])
     title, *others = (comment_text(line) for line in block if not line.startswith(SIGNATURE))
-    prose = takewhile(lambda text: not opens_question(text), others)
+    prose = takewhile(lambda text: not opens_question(text), (text for text in others if not text.startswith("tiles:")))
     return title, reduce(join_lines, (text for text in prose if any(map(str.isalnum, text))), "")
 
 

@@ -6,10 +6,11 @@ a lesson in memory. Dividing the script's lines instead would change the run, be
 Start with `building`. `scripts.files.script_comments` decides which comments are captions, and `stops` places them in
 the run or generates them. `questions` and `directives` read a caption's markup. `results` formats what the steps have
 found, `panes` chooses what is drawn, and `ending` formats the run's report. `linked` builds the walkthrough of a link.
+`unanswerable` serves the dashboard, when it saves a script.
 """
 
 # mypy: implicit-reexport
 lazy from .building import Walkthrough, walkthrough_of
 lazy from .linked import linked_walkthrough
 lazy from .session import WalkthroughSession
-lazy from .stops import stops_at
+lazy from .unanswerable import without_unanswerable_questions

@@ -10,7 +10,7 @@ from playground.cluster import StoredRun
 from playground.debugger.sharing import Address
 from playground.io import BadInput, brief, nearest, tell_page
 from playground.scripts.files import Scenario, all_names, load
-from tui.app import PlaygroundApp, ScriptComments, prepared
+from tui.app import PlaygroundApp, prepared
 from tui.control.refusals import refuse_programs
 from tui.screens.main import MainScreen
 
@@ -93,11 +93,8 @@ async def _show_run(stored: StoredRun, make_app: MakeApp) -> None:
     if (divergence := compare(stored)) is not None:
         run, ending = applicable(run)
         account = whole_account(stored, divergence, ending)
-    comments = ScriptComments.saved_in(stored.origin)
     with (
         with_bug(run.plant or None),
-        prepared(
-            recording=run, saved_run=account, origin=stored.origin, comments=comments, make_app=make_app
-        ) as screen,
+        prepared(recording=run, saved_run=account, origin=stored.origin, make_app=make_app) as screen,
     ):
         await screen

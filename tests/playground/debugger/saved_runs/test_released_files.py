@@ -63,7 +63,7 @@ def test_a_command_that_no_longer_applies_ends_the_run(second):
     file = "explored.json"  # Without its planted bug, it lacks a message that it delivers.
     ran = playground("replay", file)
     assert (ran.code, "where a command no longer applies" in ran.out) == (3, True)
-    run, saved_run = playable(file)
+    run, saved_run, _ = playable(file)
     assert 0 < len(run.interventions) < len(read_stored(file).recording.interventions)
     assert f"Today's run ends at {run.until / 1e6:.3f} s" in saved_run[0]
 
