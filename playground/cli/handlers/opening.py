@@ -23,14 +23,13 @@ from playground.debugger.saved_runs import (
     whole_account,
     with_advice,
 )
-from playground.debugger.sharing import stored_or_scenario
+from playground.debugger.sharing import moment_of, stored_or_scenario
 from playground.io import (
     ANOTHER_RUN,
     BadInput,
     NothingFails,
     RunFailed,
     brief,
-    read_duration,
     showing_progress,
     tell,
     this_release,
@@ -75,8 +74,6 @@ class OpenRun(NamedTuple):
                 raise BadInput(
                     "--profile, --unfair and --input apply only to scenarios; a recording's faults and files are fixed"
                 )
-            if settings:
-                raise BadInput('--set applies only to scenarios; for a recording, use "playground diff FILE --set"')
             return self
         scenario = edited(self.run.with_profile(profile), settings)
         if profile or settings:  # Otherwise `opened` has done so.
@@ -125,8 +122,17 @@ class OpenRun(NamedTuple):
             raise click.exceptions.Exit(ANOTHER_RUN) from None
 
 
+def read_run(argument: str, settings: Sequence[str] = ()) -> StoredRun | Scenario:
+    """Read the run that an argument names, without replaying it. Raises BadInput."""
+    with _showing_the_record():
+        found = stored_or_scenario(argument, settings)
+    if settings and isinstance(found, StoredRun):
+        raise BadInput('--set applies only to scenarios; for a recording, use "playground diff FILE --set"')
+    return found
+
+
 def opened(
-    argument: str,
+    argument: str | StoredRun | Scenario,
     seed: int | None = None,
     until: str | None = None,
     label: str = "",
@@ -134,15 +140,14 @@ def opened(
     settings: Sequence[str] = (),
     checked_with: Callable[[OpenRun], Expectations | None] = lambda found: None,
 ) -> OpenRun:
-    """The run that an argument names. Raises BadInput.
+    """The run that an argument names, or that `read_run` has returned. Raises BadInput.
 
     If it diverges by the time `until`, standard error gets the account of the saved run, after a `label` and before
     the sentence `follows`. `settings` are those with which it will be `varied`.
 
     If `checked_with` returns expectations for a stored run, the replay that verifies all of it runs its checks too.
     """
-    with _showing_the_record():
-        found = stored_or_scenario(argument, settings)
+    found = read_run(argument, settings) if isinstance(argument, str) else argument
     if isinstance(found, Scenario):
         if not settings:  # They may make the run smaller.
             announce_cost([found])
@@ -150,9 +155,9 @@ def opened(
     run = to_play(found)
     if seed not in (None, run.seed):
         return OpenRun(replace(run, seed=seed))
-    end = run.until if until is None else read_duration(until)
+    end = moment_of(run, until).until
     expect = checked_with(OpenRun(run, found)) if until is None else None
-    with _showing_the_record(found), showing_progress("Replaying", min(end, run.until)):
+    with _showing_the_record(found), showing_progress("Replaying", end):
         outcome = compare(found, end) if expect is None else compare_and_check(found, expect)
     if not isinstance(outcome, Divergence):
         if warning := unverified(found):

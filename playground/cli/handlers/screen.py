@@ -137,15 +137,16 @@ def _try(scenario: Scenario | None, settings: Sequence[str]) -> None:
 
 def open_recording(run: str, why: bool, check: str, seed: int | None = None, settings: Sequence[str] = ()) -> int:
     """Show a run at its last moment or at a violation, and a found one as a film. Returns the exit code."""
-    from playground.cli.handlers.opening import opened
+    from playground.cli.handlers.opening import opened, read_run
     from playground.cluster import Recording
     from playground.debugger import fatal_moment
     from playground.debugger.sharing import recorded
     from playground.experiments import story_of
 
-    found = opened(run, seed, settings=settings).varied(None, None, settings)
-    told = None if why or check else story_of(found.stored)
+    source = read_run(run, settings)
     _needs_terminal("playground why" if why or check else "playground replay")
+    found = opened(source, seed, settings=settings).varied(None, None, settings)
+    told = None if why or check else story_of(found.stored)
     announce()
     if told is not None and found.stored is not None:
         from tui.screens.film import show_film

@@ -7,8 +7,8 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from algorithms.machine import counted
-from playground.cli.handlers.opening import opened
-from playground.cluster import Recording
+from playground.cli.handlers.opening import opened, read_run
+from playground.cluster import Recording, StoredRun
 from playground.debugger.saved_runs import origin_of, stored_run_of, with_script
 from playground.debugger.sharing import as_line, moment_of, site_address
 from playground.debugger.time_travel import Divergence, divergence, with_settings
@@ -71,8 +71,15 @@ def compare(
     """Print the differences. Returns 1 if the two histories differ, as `diff` does, and 3 for another run."""
     if second is None and not settings:
         raise BadInput("diff requires a second run or a setting to change, such as --set raft.pre_vote=false")
-    ours = opened(first, label="A: ")
-    theirs = ours if second is None else opened(second, label="B: ")
+    one = read_run(first)
+    other = one if second is None else read_run(second)
+    if seeds and (isinstance(one, StoredRun) or isinstance(other, StoredRun)):
+        raise BadInput("--seeds applies only to scenarios, because a recording's commands depend on its seed")
+    if isinstance(other, StoredRun):
+        with_settings(other.recording, settings)  # An invalid setting is reported before the replays.
+
+    ours = opened(one, label="A: ")
+    theirs = ours if second is None else opened(other, label="B: ")
     asked = _Asked(settings=tuple(settings), seeds=seeds, jobs=jobs, verbose=verbose, prints_json=prints_json)
     if ours.divergence is None and theirs.divergence is None:
         return _compare(ours.run, with_settings(theirs.run, settings), asked)
@@ -91,8 +98,6 @@ class _Asked(NamedTuple):
 
 def _compare(one: Recording | Scenario, other: Recording | Scenario, asked: _Asked) -> int:
     has_recording = isinstance(one, Recording) or isinstance(other, Recording)
-    if asked.seeds and has_recording:
-        raise BadInput("--seeds applies only to scenarios, because a recording's commands depend on its seed")
     pairs = asked.seeds or (100 if asked.settings and not has_recording else 1)
     if isinstance(one, Scenario) and isinstance(other, Scenario):
         announce_cost([one, other], pairs, asked.jobs if pairs > 1 else 1)

@@ -213,8 +213,10 @@ def recorded(run: Recording | Scenario) -> Recording:
 def moment_of(run: Recording | Scenario, at: str | None) -> Recording:
     """The run up to the time `at`, or to its end. Raises BadInput."""
     wanted = None if at is None else read_duration(at)
+    if wanted is not None and wanted < 0:
+        raise BadInput(f"time {at} is outside the run, which starts at 0s")
     whole = recorded(run)
     until = whole.until if wanted is None else wanted
-    if not 0 <= until <= whole.until:
+    if until > whole.until:
         raise BadInput(f"time {at} is outside the run, which lasts from 0s to {write_duration(whole.until)}")
     return whole.up_to(until)

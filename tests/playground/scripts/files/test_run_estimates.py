@@ -11,9 +11,12 @@ from playground import BadInput
 from playground.cli.handlers.opening import opened
 from playground.cli.main import _main
 from playground.cluster import session
+from playground.cluster.origin import Checkpoint, Origin
+from playground.cluster.recording import Recording, save
 from playground.debugger.sharing.script_links import linked_scenario, pack
 from playground.io import memory
 from playground.io.notices import listening
+from playground.io.release import this_release
 from playground.io.run_limits import MEMORY_VARIABLE
 from playground.runner.run import played
 from playground.scripts.files import estimate
@@ -146,6 +149,20 @@ def test_share_names_the_limit_and_the_alternative_without_simulating(path, line
     Path(path).write_text(text_of(lines))
     assert _main(["share", path]) == 2
     assert re.search(f"{limit}.*--line", capsys.readouterr().err)
+
+
+@pytest.mark.parametrize(
+    "command",
+    [
+        "share a.chaos --at -1s", "share a.json --at 2s", "share a.json --set nodes=5", "why a.json n1 --at 2s",
+        "open a.json", "diff a.json missing.json", "diff a.json --set nope=1", "diff a.json a.json --seeds 2",
+    ],
+)  # fmt: skip
+def test_an_invalid_argument_is_rejected_before_the_run_is_replayed(command, no_simulation):
+    Path("a.chaos").write_text(text_of(f"{RAFT}wait 1s"))
+    recording = Recording(read(f"{RAFT}wait 1s").spec, 1, (), SECOND)
+    Path("a.json").write_bytes(save(recording, Origin(this_release(), checkpoints=(Checkpoint(1, SECOND, "0" * 64),))))
+    assert _main(command.split()) == 2
 
 
 def test_the_length_includes_random_faults():
