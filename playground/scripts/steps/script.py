@@ -199,7 +199,11 @@ class Script(ScriptState):
             case At(at, actions):
                 yield from self._sleep_until(line, at)
                 self.note_start()
-                yield from act(self, actions, self.names, line)
+                thread = act(self, actions, self.names, line)
+                if not line.is_background:
+                    yield from thread
+                elif (resume_at := next(thread, None)) is not None:
+                    self.begin(resume_at, thread)
             case After(delay, actions):
                 yield self.now + delay
                 yield from act(self, actions, self.names, line)
