@@ -231,7 +231,7 @@ def test_a_table_that_does_not_exist_is_one_mistake_whatever_it_holds(text, tabl
 
 
 def test_nodes_may_have_hyphens_in_their_names():
-    steps = "kill kafka-1 for 1s\nwait 2s\nadd node\ncut kafka-2--kafka-4\nwait 100ms"
+    steps = "kill kafka-1 for 1s\nwait 2s\nadd node\ncut kafka-2--kafka-4 for 100ms\nwait 100ms"
     scenario = script(f'set services=["broker"]\nset nodes=["kafka-1", "kafka-2", "kafka-3"]\n{steps}')
     assert Run(scenario, 1).play().result().verdict == "pass"
 

@@ -43,6 +43,9 @@ def _reassignment_status(state: PartitionState, record: PartitionRecord, wanted:
         return ChangeStatus(ChangeStage.BLOCKED, f"{subject} is waiting for {state.servers.awaited(gone)}")
     if lagging and not record.leader:
         return ChangeStatus(ChangeStage.BLOCKED, f"{subject} is waiting for the partition to have a leader")
+    for name in lagging:
+        if not state.servers.talk(record.leader, name):
+            return ChangeStatus(ChangeStage.BLOCKED, f"{subject} is blocked: {state.servers.gap(name, record.leader)}")
     return ChangeStatus(ChangeStage.MOVING)
 
 

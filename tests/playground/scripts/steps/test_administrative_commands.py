@@ -44,6 +44,7 @@ def slow(script, name):
         slow(f"{BROKER}; kill n1 n2; topic create t{{}}; wait 2s", "no controller"),
         slow(f"{BROKER}; kill n1 n2; add node{{}}; wait 2s", "reassignments of a new broker"),
         slow(f"{KAFKA}; reassign orders/0 n4 n1 n2{{}}; kill n4; wait 2s", "blocked reassignment"),
+        slow(f"{BROKER}; set nodes=5; cut n5 -- n2; reassign orders/1 n2 n5{{}}; wait 2s", "cut link"),
         slow('set services=["balancer"]; set nodes=3; kill n1; members n2{}; wait 3s', "balancer"),
     ],
 )
