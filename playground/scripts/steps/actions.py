@@ -198,10 +198,9 @@ def _carry_out(
 def _must_take_effect(script: ScriptState, line: Line, command: Command) -> bool:
     """Return whether an administrative command fails its step unless it takes effect.
 
-    A step that was saved from a run repeats what happened there, which may be a timeout under random faults.
+    A request that was saved from a run repeats what happened there, which may be a timeout under random faults.
     """
-    is_saved = script.is_saved_session or is_recorded_request(line)
-    return not is_saved or bool(moving_service(script.session, command))
+    return not is_recorded_request(line) or bool(moving_service(script.session, command))
 
 
 def _give(

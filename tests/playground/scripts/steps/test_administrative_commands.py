@@ -3,6 +3,8 @@
 import pytest
 
 from playground import open_cluster, run_simulated
+from playground.debugger.sharing.as_script import as_file
+from playground.live_report.ending import Ending
 from playground.runner.run import Run
 from playground.scripts.files.scenario import read_file, script_scenario
 
@@ -79,6 +81,13 @@ def test_deciding_about_a_pending_command_does_not_change_the_run():
     assert Run.of(run.recording).play().digest == run.digest
 
 
+def test_a_script_that_ends_on_the_dashboard_follows_the_same_rule():
+    scenario = script_scenario(f"{RAFT}; pause all; members n1 n2; wait 1s".replace("; ", "\n"), "a.chaos", "a.chaos")
+    script = Run(scenario).script
+    script.play()
+    assert len(Ending.of(scenario, script).unmet) == 1
+
+
 def test_a_toml_scenario_follows_the_same_rule():
     steps = "wait 1s\npause all\nmembers n1 n2\nwait 1s"
     text = f"title = 't'\nuse = 'side-by-side'\nsteps = '''{steps}'''\n[cluster]\nservices = ['raft']\n"
@@ -86,9 +95,21 @@ def test_a_toml_scenario_follows_the_same_rule():
     assert "members n1 n2" in step.text
 
 
-def test_a_saved_step_may_repeat_a_timeout():
-    steps = "at 1s kill n2 n3; at 1s raft: members n1 on c1; wait 11s; expect not up(n2)"
-    assert failed_lines(f"# Written by playground 2.0.0; {RAFT}; {steps}") == []
+@pytest.mark.slow
+def test_a_saved_request_may_repeat_a_timeout_but_an_added_step_may_not():
+    script = f"# Written by playground 2.0.0; {RAFT}; at 1s kill n2 n3; at 1s {{}}; wait 11s"
+    assert not failed_lines(script.format("raft: members n1 on c1"))
+    assert failed_lines(script.format("members n1"))
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("path", ["saved.chaos", "saved.toml"])
+@pytest.mark.parametrize("steps", ["kill n1 n2; add node; wait 1s", "add node; kill n5; wait 7s"])
+def test_a_saved_session_passes_although_its_command_had_no_effect(steps, path):
+    run = run_of(f"{BROKER}; {steps}")
+    assert run.result().failed_steps
+    saved = read_file(as_file(run.recording_before_settling, path), path)
+    assert not Run(saved).play().result().failed_steps
 
 
 def test_the_lines_of_a_python_test_wait_for_the_result_of_a_command():
