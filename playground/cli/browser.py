@@ -3,6 +3,7 @@
 import click
 
 from playground.cli.commands import RUN, a_seed, plantable
+from playground.cli.habits import force_option
 from playground.cli.sections import Sectioned
 from playground.io import BadInput
 
@@ -13,7 +14,7 @@ from playground.io import BadInput
 @click.option("--seed", type=a_seed, metavar="N", help="Random seed (default: each run's original seed).")
 @click.option("--title", help="Page title (default: the scenario's title).")
 @plantable
-@click.option("--force", is_flag=True, help="Overwrite output files that were edited or not written by this command.")
+@force_option
 def export(runs: tuple[str, ...], html: str, seed: int | None, title: str | None, force: bool) -> int:
     """Export a run as an interactive HTML page.
 

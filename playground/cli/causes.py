@@ -7,6 +7,7 @@ import click
 from click.core import ParameterSource
 
 from playground.cli.commands import PLANT, RUN, a_seed, plantable, profile_of
+from playground.cli.habits import force_option
 from playground.cli.node_options import NODE_SECTION, node_options
 from playground.cli.repeat_line import EPILOG, SCENARIO_SECTIONS, TakesRepeatLine, run_options
 from playground.cli.sections import Sectioned
@@ -189,7 +190,7 @@ TRACE_SECTIONS = {
     help="Output file (default: standard output). Recognized extensions are .svg, .txt, .mmd (Mermaid), .log "
     "(ShiViz) and .json (Perfetto).",
 )
-@click.option("--force", is_flag=True, help="Overwrite output files that were edited or not written by this command.")
+@force_option
 @plantable
 @node_options
 @showing_progress("Tracing")
@@ -212,10 +213,11 @@ def trace(
     """
     from playground.cli.handlers.causes import traced
     from playground.cli.handlers.opening import opened
-    from playground.io import Output
+    from playground.io import Format, Output
 
-    file = Output("--output", output, force, (run,)) if output is not None else None
     form = form or _format_of(output or "")
+    markers = {"svg": Format.SVG, "perfetto": Format.JSON, "mermaid": Format.MERMAID}
+    file = Output("--output", output, force, (run,), markers.get(form, Format.TEXT)) if output is not None else None
     found = opened(run, seed, until)
     with found.playing():
         text = traced(found.run, form, since, until, only, found.notice, unfold)

@@ -4,7 +4,7 @@ from typing import Any
 
 import click
 
-from playground.cli.habits import time_option
+from playground.cli.habits import force_option, time_option
 from playground.cli.sections import Sectioned
 
 MODELS = """\b
@@ -81,7 +81,7 @@ CHECK_SECTIONS = {
 @click.option("--json", is_flag=True, help="Print the results as JSON, one line per file.")
 @click.option("--svg", metavar="FILE", help="Write an SVG diagram of the operations involved in the violation.")
 @click.option("--html", metavar="FILE", help="Write an HTML report with the verdict and diagram.")
-@click.option("--force", is_flag=True, help="Overwrite output files that were edited or not written by this command.")
+@force_option
 def check(**options: Any) -> int:
     """Check a real system's history for consistency anomalies.
 

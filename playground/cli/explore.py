@@ -6,7 +6,7 @@ import click
 from click.core import ParameterSource
 
 from playground.cli.commands import PLANT, a_seed
-from playground.cli.habits import time_option
+from playground.cli.habits import force_option, time_option
 from playground.cli.node_options import NODE_SECTION, node_options
 from playground.cli.sections import Sectioned
 from playground.io import MOST_JOBS, BadInput, as_argument, say
@@ -66,7 +66,7 @@ EXPLORE_SECTIONS = {
 @click.option(
     "--save", metavar="FILE", help="Save the counterexample as a recording, or as a scenario if FILE ends in .toml."
 )
-@click.option("--force", is_flag=True, help="Overwrite output files that were edited or not written by this command.")
+@force_option
 @click.option("--json", is_flag=True, help="Print the output as JSON.")
 @node_options
 def explore(model: str | None, **options: Any) -> int:

@@ -4,6 +4,7 @@ from typing import Any
 
 import click
 
+from playground.cli.habits import force_option
 from playground.cli.node_options import NODE_SECTION, node_options
 from playground.cli.sections import Sectioned
 from playground.io import showing_progress
@@ -56,7 +57,7 @@ GRADE_SECTIONS = {
     metavar="NAME",
     help="Assignment column to fill in if the Canvas export has more than one. Requires --gradebook.",
 )
-@click.option("--force", is_flag=True, help="Overwrite output files that were edited or not written by this command.")
+@force_option
 @node_options
 @showing_progress("Grading")
 def grade(**options: Any) -> int:

@@ -1,4 +1,4 @@
-"""The options that are spelled alike in every command: `--json` prints JSON, and `--time` limits the work."""
+"""The options that are spelled alike in every command: `--json`, `--force` and `--time`."""
 
 import re
 from collections.abc import Callable
@@ -12,6 +12,11 @@ Decorator = Callable[[Callable[..., Any]], Callable[..., Any]]
 
 STANDARD_OUTPUT = "-"
 UNITS = {"us": 0.000_001, "ms": 0.001, "s": 1, "m": 60, "min": 60, "h": 3_600, "d": 86_400}
+
+
+force_option = click.option(
+    "--force", is_flag=True, help="Overwrite an output file even if it was edited, or the playground did not write it."
+)
 
 
 def json_option(what: str) -> Decorator:

@@ -6,7 +6,7 @@ from typing import Any
 import click
 
 from playground.cli.commands import Commands, a_seed
-from playground.cli.habits import json_option
+from playground.cli.habits import force_option, json_option
 from playground.cli.node_options import lockstep_option, real_time_option
 from playground.io import NODES, say
 from playground.model.catalogue import OWN_CODE
@@ -143,7 +143,7 @@ TEST_SECTIONS = {
 @click.option("--html", metavar="FILE", help="Write an HTML report with diagrams.")
 @click.option("--history", metavar="FILE", help="Write the history of client operations to FILE in JSON Lines format.")
 @click.option("--save", metavar="FILE", help="Save a recording of the run for `playground replay`.")
-@click.option("--force", is_flag=True, help="Overwrite output files that were edited or not written by this command.")
+@force_option
 @click.option("--verbose", "-v", is_flag=True, help="Include all checks and statistics in the report.")
 @_ignoring
 def test(program: str, arguments: tuple[str, ...], seed: int, test_count: int, lockstep: bool, **given: Any) -> int:

@@ -27,7 +27,7 @@ LEARN_SECTIONS = {
     metavar="[FILE]",
     help="Write the lesson to FILE as an HTML page with playable recordings. Without FILE, print the page.",
 )
-@click.option("--force", is_flag=True, help="Overwrite FILE even if it was edited. Requires --html.")
+@click.option("--force", is_flag=True, help="Overwrite FILE even if the playground did not write it. Requires --html.")
 @click.option("--restart", is_flag=True, help="Restart the lesson with zero points instead of resuming it.")
 @click.option(
     "--lang",

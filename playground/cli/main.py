@@ -53,7 +53,7 @@ from playground.cli.commands import (
 )
 from playground.cli.completion import VARIABLE, offer_names
 from playground.cli.contents import SHOWS_ALL, MainCommands
-from playground.cli.habits import json_option, scenarios_argument
+from playground.cli.habits import force_option, json_option, scenarios_argument
 from playground.cli.hash_seed import restart_with_fixed_hashes
 from playground.cli.node_options import NODE_SECTION, node_options
 from playground.io import (
@@ -237,7 +237,7 @@ RUN_EXIT_CODES = (
 @click.option(
     "--verify-determinism", is_flag=True, help="Run the scenario twice and report the first difference, if any."
 )
-@click.option("--force", is_flag=True, help="Overwrite output files that were edited or not written by this command.")
+@force_option
 @click.option("--input", "given", metavar="PATH", help="Input file for scenarios that store a file in the cluster.")
 @event_options
 @click.option("--profile", metavar="NAME", help=PROFILE)
@@ -379,7 +379,7 @@ REPLAY_SECTIONS = {
 )
 @click.option("--history", metavar="FILE", help="Write the history of client operations to FILE in JSON Lines format.")
 @click.option("--json", "report", metavar="FILE", help="Write the run's report to FILE as JSON, as `run --json` does.")
-@click.option("--force", is_flag=True, help="Overwrite output files that were edited or not written by this command.")
+@force_option
 @plantable
 @event_options
 def replay(

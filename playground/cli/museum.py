@@ -5,7 +5,7 @@ from typing import Any
 import click
 
 from playground.cli.commands import FAULT_PROFILES, PROFILE, Commands, a_seed
-from playground.cli.habits import json_option
+from playground.cli.habits import force_option, json_option
 from playground.cli.sections import Sectioned
 from playground.cli.shrink import shrink_museum
 from playground.io import MOST_JOBS, say, showing_progress
@@ -53,7 +53,7 @@ RUN_SECTIONS = {
 @click.option("--jobs", type=click.IntRange(1, MOST_JOBS), default=2, help="Number of worker processes.")
 @click.option("--scenario", metavar="NAME|FILE", help="Scenario to run (default: random faults).")
 @json_option("the result")
-@click.option("--force", is_flag=True, help="Overwrite output files that were edited or not written by this command.")
+@force_option
 @click.option("--profile", "profiles", multiple=True, metavar="NAME", help=PROFILE)
 @click.option("--heat-map", "picture", metavar="FILE", help="Write the results as an SVG heat map.")
 @click.option("--vary", is_flag=True, help=VARY)

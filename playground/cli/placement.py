@@ -2,7 +2,7 @@
 
 import click
 
-from playground.cli.habits import json_option
+from playground.cli.habits import force_option, json_option
 from playground.cli.sections import Sectioned
 
 MOST_NODES = 1_000
@@ -48,7 +48,7 @@ PLACEMENT_SECTIONS = {
 )
 @click.option("--plot", is_flag=True, help="Plot key movement and per-node load.")
 @json_option("the table")
-@click.option("--force", is_flag=True, help="Overwrite output files that were edited or not written by this command.")
+@force_option
 def placement(
     nodes: int,
     add: int | None,

@@ -8,7 +8,7 @@ from typing import Any
 
 import click
 
-from playground.io import BadInput, as_argument, running_command, say, visible
+from playground.io import BadInput, as_argument, say, visible
 
 SCREEN_LINES = 22
 """The height of `-h`. A 24-line terminal must also show the command and the next prompt."""
@@ -77,7 +77,7 @@ class Sectioned(click.Command):
     def invoke(self, ctx: click.Context) -> Any:
         from playground.config import without_secret
 
-        with running_command(ctx.command_path), without_secret():
+        with without_secret():
             return super().invoke(ctx)
 
     def get_params(self, ctx: click.Context) -> list[click.Parameter]:

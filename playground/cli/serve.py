@@ -5,6 +5,7 @@ from typing import Any
 import click
 
 from playground.cli.commands import a_seed
+from playground.cli.habits import force_option
 from playground.cli.sections import Sectioned
 from playground.io import NODES
 
@@ -80,7 +81,7 @@ SERVE_SECTIONS = {
 )
 @click.option("--save", metavar="FILE", help="Save a recording of the run for `playground replay`.")
 @click.option("--history", metavar="FILE", help="Write the history of client operations to FILE in JSON Lines format.")
-@click.option("--force", is_flag=True, help="Overwrite output files that were edited or not written by this command.")
+@force_option
 @click.option("--verbose", "-v", is_flag=True, help="Include all checks and statistics in the report.")
 def serve(what: tuple[str, ...], **options: Any) -> int:
     """Run a cluster for real Kafka, ZooKeeper and Redis clients.

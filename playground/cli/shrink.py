@@ -7,7 +7,7 @@ import click
 
 from playground.cli.causes import another_seed
 from playground.cli.commands import PLANT, RUN, a_seed, profile_of
-from playground.cli.habits import time_option
+from playground.cli.habits import force_option, time_option
 from playground.cli.node_options import node_options
 from playground.cli.repeat_line import EPILOG, SCENARIO_SECTIONS, TakesRepeatLine, run_options
 from playground.cli.sections import Sectioned
@@ -34,7 +34,7 @@ SHRINK_SECTIONS = {
 @click.option("--plant", metavar="BUG", help=PLANT)
 @a_limit(help="Time limit for shrinking, such as 90s (default: 2min).")
 @click.option("--to", metavar="FILE", help="Write the shrunk scenario to FILE (default: standard output).")
-@click.option("--force", is_flag=True, help="Overwrite output files that were edited or not written by this command.")
+@force_option
 @click.option("--chaos-schedule", "schedule", hidden=True, help="As in the repeat line of a test.")
 @run_options
 @node_options

@@ -16,7 +16,7 @@ from playground.cli.commands import (
     profile_of,
     unfair_option,
 )
-from playground.cli.habits import json_option, scenarios_argument
+from playground.cli.habits import force_option, json_option, scenarios_argument
 from playground.cli.node_options import NODE_SECTION, node_options
 from playground.cli.sections import Sectioned
 
@@ -63,7 +63,7 @@ SWEEP_SECTIONS = {
     "--html", metavar="FILE", help="Write an HTML report that lists the failures and shows the first one in detail."
 )
 @click.option("--shrink", metavar="FILE", help="Shrink the first failure and save it as a scenario.")
-@click.option("--force", is_flag=True, help="Overwrite output files that were edited or not written by this command.")
+@force_option
 @a_store
 @click.option("--no-store", is_flag=True, help="Do not save the results to the sweep database.")
 @node_options

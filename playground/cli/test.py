@@ -7,7 +7,7 @@ import click
 from click.core import ParameterSource
 
 from playground.cli.commands import KNOWN, RejectsRepeatedPatterns, a_seed
-from playground.cli.habits import json_option, read_seconds
+from playground.cli.habits import force_option, json_option, read_seconds
 from playground.cli.node_options import real_time_option, with_option
 from playground.io import MOST_JOBS, NODES
 
@@ -117,7 +117,7 @@ SECTIONS = {
     help="Save the shrunk failure to FILE (default: PROGRAM-failure.toml, numbered if that name is taken, or a file in "
     "your state directory when testing a node).",
 )
-@click.option("--force", is_flag=True, help="Overwrite output files that were edited or not written by this command.")
+@force_option
 @click.option(
     "--service",
     "services",

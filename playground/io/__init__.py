@@ -98,9 +98,10 @@ lazy from .long_computations import (
     long_limit,
     without_long_computations,
 )
+lazy from .markers import Format
 lazy from .memory import memory_of, peak_memory, physical_memory
 lazy from .notices import inform, warn
-lazy from .output_file import PRIVATE, Output, create, outputs, replace, running_command
+lazy from .output_file import PRIVATE, Output, create, outputs, prints_report, replace
 lazy from .packed_list import PackedList
 lazy from .problems import Problem, problem_of, unsupported
 lazy from .process_pool import WatchedPool

@@ -190,7 +190,7 @@ def _digest(*parts: object) -> str:
 
 
 def _digest_of_content(content: str | bytes) -> str:
-    """Hash a file, without the white space at its end, which can hold the checksum of a saved file."""
+    """Hash a file, without the white space at its end, which editors add and remove."""
     data = content.encode(errors="backslashreplace") if isinstance(content, str) else content
     return _digest("content", sha256(data.rstrip()).hexdigest())
 

@@ -1,32 +1,28 @@
 """Writes files completely or not at all: the content goes to a temporary file, which then takes the name in one step.
 
-- `Output` writes a file that the user named. Without --force, it replaces only the same command's unedited output.
+- `Output` writes to a file or a stream that the user named. Without --force, it replaces only an earlier output, which
+  it recognizes by one of the `markers`.
 - `create` saves a file that the user did not name. Only its owner can read it, and it never replaces another file.
   `playground.cluster.saved_files.keep_new` finds a free name for it.
 - `replace` updates a file that only the playground edits, such as a cache.
-
-An `Output` ends with a checksum of its content and of its *writer*, such as "run --json". The checksum is in the file,
-and not in the user's state directory, because a CI job often keeps its workspace and gets a new home directory. It is
-written as spaces and tabs at the end of the last line: JSON has no comments, and every format that the playground
-writes permits whitespace there, so no reader needs to know about it.
 """
 
 import errno
-import mmap
 import os
 import stat
 import sys
 import tempfile
 import time
-import zlib
 from collections.abc import Iterable, Iterator, Mapping
 from contextlib import contextmanager, suppress
-from contextvars import ContextVar
 
 from playground.io.consent import note_saved
+from playground.io.descriptors import STDERR, STDOUT, Descriptor, descriptor_at
 from playground.io.errors import BadInput
 from playground.io.escaping import visible
+from playground.io.markers import Format, Found, identify, marked
 from playground.io.progress import LIVE_LINE
+from playground.io.terminal import print_file, reserve_standard_output
 
 PRIVATE = 0o600
 """The permissions of a file that only its owner can read and write."""
@@ -35,92 +31,180 @@ ATTEMPTS = 10
 PAUSE = 0.1
 """The seconds between two attempts."""
 
-_COMMAND = ContextVar("command", default="")
-_BITS = 32
-_AS_WHITESPACE = bytes.maketrans(b"01", b" \t")
+FORMATS = {
+    **dict.fromkeys(("--json", "--gradescope", "--history", "--events-to"), Format.JSON),
+    **dict.fromkeys(("--junit", "--html"), Format.MARKUP),
+    **dict.fromkeys(("--svg", "--heat-map"), Format.SVG),
+    **dict.fromkeys(("--save", "--to", "--shrink"), Format.SAVED_RUN),
+    "--markdown": Format.MARKDOWN,
+    "--reports": Format.TEXT,
+}
+"""By option. An option has the same format in every command."""
+WITHOUT_VERDICT = ("--history", "--events-to", "--save", "--to", "--shrink")
+"""The options whose output is no substitute for the terminal's report."""
 
-
-@contextmanager
-def running_command(name: str) -> Iterator[None]:
-    """Attribute the outputs that are declared inside the block to this command, such as "playground run"."""
-    token = _COMMAND.set(name)
-    try:
-        yield
-    finally:
-        _COMMAND.reset(token)
+_STREAM_NAMES = {STDOUT: "standard output", STDERR: "standard error"}
+_REASONS = {
+    Found.OTHER: "it is not marked as a report of the playground",
+    Found.EDITED: "it was edited",
+    Found.SAVED_RUN: "it is a saved run",
+}
 
 
 class Output:
-    """A file to be written at the end of a run. Raises BadInput at once if that would fail.
+    """A file or a stream to be written at the end of a run. Raises BadInput at once if that would fail.
 
-    `option` is the option that names the file, such as "--json". It is the name of an action, such as "save", if the
-    file is a starting point for the user's own edits. Such a file never replaces another, and gets no checksum.
+    `option` is the option that names the file, such as "--json", and `form` is needed if that is not in `FORMATS`. It
+    is the name of an action, such as "save", if the file is a starting point for the user's own edits. Such a file
+    never replaces another, and gets no marker.
+
+    An output on standard output has it to itself: from then on, whatever else is printed goes to standard error.
     """
 
-    def __init__(self, option: str, path: str, force: bool = False, inputs: tuple[str, ...] = ()) -> None:
+    def __init__(
+        self, option: str, path: str, force: bool = False, inputs: tuple[str, ...] = (), form: Format | None = None
+    ) -> None:
         self.option = option
         self.path = path
         self._force = force
-        self._writer = f"{_COMMAND.get()} {option}".strip() if option.startswith("-") else None
-        name = visible(path)
-        folder = os.path.dirname(path)
-        if path == "-":
-            instead = "" if sys.platform == "win32" else "; use /dev/stdout for standard output"
-            raise BadInput(f"{option} requires a file path and does not accept -{instead}")
-        for input_path in inputs:
-            if _same(input_path, path):
-                raise BadInput(f"{option} {name} would overwrite its own input")
-        try:
-            mode = os.stat(path).st_mode if path else 0
-            self.is_device = not stat.S_ISREG(mode)
-        except OSError, ValueError:
-            mode = 0
-            self.is_device = False
-        if not path or stat.S_ISDIR(mode):
-            raise BadInput(f"{option} requires a file path{f', but {name} is a directory' if path else ''}")
-        if folder and not os.path.isdir(folder):
-            raise BadInput(f"{name} cannot be written: directory {visible(folder)} does not exist")
-        self._protect_existing_file()
+        self._format = form or FORMATS[option] if option.startswith("-") else None
+        self._descriptor = descriptor_at(path)
+        if not path:
+            raise BadInput(f"{option} requires a file path")
+        if self._format is None and self._descriptor is not None:
+            raise BadInput(f"{option} requires a file path, and does not accept {visible(path)}")
+        if path != "-" and any(_is_same_file(input_path, path) for input_path in inputs):
+            raise BadInput(f"{option} {visible(path)} would overwrite its own input")
+
+        self.is_file = self._descriptor is None and (os.path.isfile(path) or not os.path.exists(path))
+        """False for a stream, a pipe or a device, which can be neither replaced nor read back."""
+        self.is_printed = self._descriptor == Descriptor(STDOUT)
+        """Whether it goes to standard output."""
+        self._standard_output = reserve_standard_output() if self.is_printed else None
+        with self._explaining_errors():
+            self._check_destination()
+            self._protect_existing_file()
+
+    @property
+    def path_for_commands(self) -> str:
+        """The path for a suggested command that reads the output. Only the user knows where a stream has put it."""
+        return self.path if self.is_file else "FILE"
+
+    @property
+    def destination(self) -> str | None:
+        """A name that is equal for outputs which would collide. None for a device, such as /dev/null."""
+        if self._descriptor is not None and self._descriptor.is_own:
+            return _STREAM_NAMES.get(self._descriptor.number, f"/dev/fd/{self._descriptor.number}")
+        if not self.is_file and stat.S_ISCHR(os.stat(self.path).st_mode):
+            return None
+        return os.path.normcase(os.path.realpath(self.path))
+
+    def _check_destination(self) -> None:
+        if self.is_file:
+            _check_replaceable(self.path)
+        elif self._descriptor is not None and self._descriptor.is_own:
+            if self._descriptor.number not in _STREAM_NAMES and not self._descriptor.is_writable():
+                raise OSError(errno.EBADF, f"descriptor {self._descriptor.number} is not open for writing")
+        elif os.path.isdir(self.path):
+            raise BadInput(f"{self.option} requires a file path, but {visible(self.path)} is a directory")
+        elif stat.S_ISSOCK(os.stat(self.path).st_mode):
+            raise OSError(errno.ENXIO, "it is a socket")
+        elif not os.access(self.path, os.W_OK):  # Opening a named pipe would wait for its reader.
+            raise PermissionError(errno.EACCES, os.strerror(errno.EACCES))
 
     def _protect_existing_file(self) -> None:
-        if self._force or not os.path.isfile(self.path):
+        if self._force or not self.is_file or not os.path.isfile(self.path):
             return
         name = visible(self.path)
-        if self._writer is None:
+        if self._format is None:
             raise BadInput(f"{name} already exists; choose another name")
-        if not is_written_by(self._writer, self.path):
-            reason = f'it was edited, or was not written by "{self._writer}"'
-            raise BadInput(f"{name} already exists, and {reason}; use --force to overwrite it")
+        found = identify(self.path)
+        # A saved run may be the only copy of a rare failure, or of a session with real clients.
+        if found is Found.REPORT or (found is Found.SAVED_RUN and self._format is Format.SAVED_RUN):
+            return
+        raise BadInput(f"{name} already exists, and {_REASONS[found]}; use --force to overwrite it")
 
     def write(self, content: bytes | Iterable[bytes]) -> None:
-        """Write the file, perhaps in pieces. Raises BadInput if that fails."""
-        self._protect_existing_file()  # It may have been created or edited during the run.
-        try:
-            if self.is_device:  # A pipe or a device cannot be replaced by a file.
-                LIVE_LINE.erase()
-                with open(self.path, "wb") as file:
-                    file.writelines(_pieces(content))
-            elif self._writer is None:
-                replace(self.path, content)
-            else:
-                replace(self.path, with_checksum(self._writer, _pieces(content)))
-        except (OSError, ValueError) as error:
-            reason = getattr(error, "strerror", None) or error
-            raise BadInput(f"{visible(self.path)} cannot be written: {reason}") from None
+        """Write the content, perhaps in pieces. Only a file can be written again. Raises BadInput if that fails."""
+        if self._format is not None:
+            pieces = marked(self._format, content)
+            content = b"".join(pieces) if isinstance(content, bytes) else pieces
+
+        if self._standard_output is not None or self._descriptor == Descriptor(STDERR):
+            print_file(map(bytes.decode, _pieces(content)), self._standard_output or sys.stderr)
+        else:
+            with self._explaining_errors():
+                self._protect_existing_file()  # It may have been created or edited during the run.
+                if self.is_file:
+                    replace(self.path, content)
+                else:
+                    self._append(content)
         if isinstance(content, bytes):
             note_saved(content)
 
+    def _append(self, content: bytes | Iterable[bytes]) -> None:
+        """As on standard output, a closed pipe is not an error."""
+        LIVE_LINE.erase()
+        target = self._descriptor.number if self._descriptor and self._descriptor.is_own else self.path
+        with suppress(BrokenPipeError), open(target, "ab", closefd=isinstance(target, str)) as file:
+            file.writelines(_pieces(content))
 
-def outputs(paths: Mapping[str, str | None], force: bool = False, inputs: tuple[str, ...] = ()) -> dict[str, Output]:
-    """By option: its file, unless its path is None. Raises BadInput if two options name the same file."""
-    given = {option: path for option, path in paths.items() if path is not None}
-    made = {option: Output(option, path, force, inputs) for option, path in given.items()}
-    places = {os.path.realpath(path): option for option, path in given.items()}
-    for option, path in given.items():
-        other = places[os.path.realpath(path)]
-        if other != option and not made[option].is_device:
-            raise BadInput(f"{option} and {other} would write to the same file, {visible(path)}")
+    @contextmanager
+    def _explaining_errors(self) -> Iterator[None]:
+        try:
+            yield
+        except BadInput:
+            raise
+        except (OSError, ValueError) as error:
+            reason = getattr(error, "strerror", None) or error
+            raise BadInput(f"{visible(self.path)} cannot be written: {reason}") from None
+
+
+def outputs(
+    paths: Mapping[str, str | None], force: bool = False, inputs: tuple[str, ...] = (), printed: str = ""
+) -> dict[str, Output]:
+    """By option: its output, unless its path is None. Raises BadInput if two options have the same destination.
+
+    `printed` is an option that was given and prints by itself, such as "--events".
+    """
+    made = {option: Output(option, path, force, inputs) for option, path in paths.items() if path is not None}
+    writers = {_STREAM_NAMES[STDOUT]: printed} if printed else {}
+    for option, output in made.items():
+        destination = output.destination
+        if destination is None:
+            continue
+        if other := writers.get(destination):
+            place = destination if destination in _STREAM_NAMES.values() else f"the same file, {visible(output.path)}"
+            raise BadInput(f"{other} and {option} would write to {place}; give {option} a file of its own")
+        writers[destination] = option
     return made
+
+
+def prints_report(files: Mapping[str, Output]) -> bool:
+    """Return whether one of these outputs is a report on standard output, which replaces the terminal's report."""
+    return any(output.is_printed and option not in WITHOUT_VERDICT for option, output in files.items())
+
+
+def _check_replaceable(path: str) -> None:
+    """Raise OSError if `replace` would fail. It tries, because permission bits say nothing about ACLs or mounts."""
+    folder = os.path.dirname(path)
+    if folder and not os.path.isdir(folder):
+        raise FileNotFoundError(errno.ENOENT, f"directory {visible(folder)} does not exist")
+    with suppress(FileNotFoundError):
+        os.stat(path)  # The name may be too long, or a loop of links.
+
+    target = os.path.realpath(path)
+    try:
+        with _beside(target, b"") as temporary:
+            os.unlink(temporary)
+    except OSError as error:
+        reason = f"no file can be created in {visible(os.path.dirname(target))} ({error.strerror})"
+        raise OSError(error.errno, reason) from None
+
+    if sys.platform != "win32" and os.path.exists(target):
+        directory = os.stat(os.path.dirname(target))
+        if directory.st_mode & stat.S_ISVTX and os.geteuid() not in (0, directory.st_uid, os.stat(target).st_uid):
+            raise PermissionError(errno.EPERM, "it belongs to another user")
 
 
 def create(path: str, content: bytes) -> None:
@@ -182,36 +266,8 @@ def _rights(path: str) -> int:
     return 0o666 & ~mask
 
 
-def _same(one: str, other: str) -> bool:
+def _is_same_file(one: str, other: str) -> bool:
+    """Only a regular file counts, because a terminal may be both an input and an output."""
     with suppress(OSError, ValueError):
-        return os.path.samefile(one, other)
+        return os.path.isfile(one) and os.path.samefile(one, other)
     return False
-
-
-def with_checksum(writer: str, pieces: Iterable[bytes]) -> Iterator[bytes]:
-    """Yield the content with its checksum before the final line break. Empty content stays empty."""
-    checksum = zlib.crc32(writer.encode())
-    last = b""
-    for piece in filter(None, pieces):
-        yield last
-        checksum = zlib.crc32(last, checksum)
-        last = piece
-    if last:
-        last = last.removesuffix(b"\n")
-        yield last + _ending(zlib.crc32(last, checksum))
-
-
-def is_written_by(writer: str, path: str) -> bool:
-    """Return whether the regular file at `path` is empty or is this writer's unedited output. False if unreadable."""
-    with suppress(OSError, ValueError), open(path, "rb") as file:
-        if not file.read(1):
-            return True
-        # The report of a sweep may be larger than the memory.
-        with mmap.mmap(file.fileno(), 0, access=mmap.ACCESS_READ) as mapped, memoryview(mapped) as content:
-            end = -len(_ending(0))
-            return mapped[end:] == _ending(zlib.crc32(content[:end], zlib.crc32(writer.encode())))
-    return False
-
-
-def _ending(checksum: int) -> bytes:
-    return f"{checksum:0{_BITS}b}\n".encode().translate(_AS_WHITESPACE)

@@ -11,8 +11,9 @@ import json
 import os
 import re
 import sys
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from contextlib import contextmanager
+from contextvars import ContextVar
 from typing import Any, TextIO
 
 from playground.io.escaping import visible_json, visible_lines
@@ -107,6 +108,10 @@ def _discard(stream: TextIO) -> None:
     os.close(nowhere)
 
 
+_STANDARD_OUTPUT = ContextVar[Outlet | TextIO | None]("standard_output", default=None)
+"""The outlet of standard output, while a command runs."""
+
+
 @contextmanager
 def outlets() -> Iterator[None]:
     """Replace standard output and standard error by outlets inside the block. A full disk raises OSError."""
@@ -121,7 +126,7 @@ def outlets() -> Iterator[None]:
         (tell if sys.stderr is errors else held.append)(f"playground: {sentence}")
 
     try:
-        with listening(notice):
+        with listening(notice), _STANDARD_OUTPUT.set(sys.stdout):
             yield
         sys.stdout.flush()
     finally:
@@ -129,6 +134,16 @@ def outlets() -> Iterator[None]:
             tell(line)
         sys.stderr.flush()
         sys.stdout, sys.stderr = before
+
+
+def reserve_standard_output() -> Outlet | TextIO:
+    """Return standard output. Until the command ends, everything else that is printed goes to standard error."""
+    outlet = _STANDARD_OUTPUT.get()
+    if outlet is None:
+        return sys.stdout
+    outlet.flush()
+    sys.stdout = sys.stderr
+    return outlet
 
 
 def _is_terminal(stream: TextIO | None) -> bool:
@@ -164,27 +179,51 @@ def say(text: str) -> None:
 
 def say_json(text: str) -> None:
     """Print one JSON value on one line of standard output, in ASCII unless the stream is in UTF-8."""
-    print(visible_json(text if text.isascii() or _is_utf8(sys.stdout) else json.dumps(json.loads(text))), flush=True)
+    print(_escaped_json(text, needs_ascii=not _is_utf8(sys.stdout)), flush=True)
 
 
 def say_file(text: str) -> None:
-    """Print the lines of a file, such as a scenario or a picture. If they are redirected, they are in UTF-8.
-
-    Windows would use a code page such as 1252 for them, which their readers do not expect.
-    """
-    stream = sys.stdout
-    before = sys.stdout.encoding
-    if _is_utf8(stream) or stream.isatty() or not hasattr(stream, "reconfigure"):
+    """Print the lines of a file, such as a scenario or a picture. If they are redirected, they are in UTF-8."""
+    with _redirected_as_utf8(sys.stdout):
         say(text)
+
+
+def print_file(pieces: Iterable[str], stream: Outlet | TextIO) -> None:
+    """Print an output file on a standard stream. JSON is escaped as by `say_json`, and the rest only for a terminal."""
+    is_json = None
+    needs_ascii = not _is_utf8(stream)
+    with _redirected_as_utf8(stream):
+        for piece in pieces:
+            if is_json is None:
+                is_json = piece.startswith("{")
+            if is_json:
+                stream.write(_escaped_json(piece, needs_ascii))
+            else:
+                stream.write(visible_lines(piece) if stream.isatty() else piece)
+        stream.flush()
+
+
+def _escaped_json(piece: str, needs_ascii: bool) -> str:
+    if needs_ascii:
+        piece = re.sub(r"[^\x00-\x7f]+", lambda found: json.dumps(found[0])[1:-1], piece)
+    return "\n".join(map(visible_json, piece.split("\n")))
+
+
+@contextmanager
+def _redirected_as_utf8(stream: Outlet | TextIO) -> Iterator[None]:
+    """Windows would use a code page such as 1252 for a redirected stream, which the readers of a file do not expect."""
+    before = stream.encoding
+    if _is_utf8(stream) or stream.isatty() or not hasattr(stream, "reconfigure"):
+        yield
         return
     stream.reconfigure(encoding="utf-8", errors=stream.errors)
     try:
-        say(text)
+        yield
     finally:
         stream.reconfigure(encoding=before, errors=stream.errors)
 
 
-def _is_utf8(stream: TextIO) -> bool:
+def _is_utf8(stream: Outlet | TextIO) -> bool:
     return codecs.lookup(stream.encoding or "utf-8").name == "utf-8"
 
 

@@ -63,6 +63,8 @@ class Line(msgspec.Struct, gc=False):
     exception: Any = None
     late: Any = None
     """Whether the workload of `playground run` had ended. Like `error` and `exception`, it decides nothing."""
+    generator: Any = None
+    """The marker on the first line of a history that the playground wrote."""
 
 
 FIELDS = frozenset(Line.__struct_encode_fields__)

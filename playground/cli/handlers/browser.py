@@ -42,7 +42,7 @@ def export_page(runs: tuple[str, ...], html: str, seed: int | None, title: str |
         played = {name: open_run.run for name, open_run in found.items()}
         content = render_film_page(played, title, diverged, saved, replays=replays).encode()
     output.write(content)
-    if not output.is_device:
+    if output.is_file:
         say(f"Wrote {visible(html)} ({len(content) // 1_000:,} kB); open it in a browser.")
     return max(open_run.code for open_run in found.values())
 

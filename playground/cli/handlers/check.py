@@ -54,6 +54,7 @@ from playground.io import (
     brief,
     opened,
     outputs,
+    prints_report,
     say,
     say_json,
     showing_progress,
@@ -136,7 +137,8 @@ def check_files(files: tuple[str, ...], svg: str | None, html: str | None, force
     """Print the verdict on each file, and write the pictures. Returns the exit code."""
     options = Options(**typed)
     several = len(files) > 1
-    pictures = outputs({"--svg": svg, "--html": html}, force, files)
+    pictures = outputs({"--svg": svg, "--html": html}, force, files, printed="--json" if options.json else "")
+    is_quiet = prints_report(pictures)
     verdicts: Counter[Holds] = Counter()
     kept = []
     unread = 0
@@ -152,13 +154,13 @@ def check_files(files: tuple[str, ...], svg: str | None, html: str | None, force
         text = checked.text(options)
         if options.json:
             say_json(text)
-        else:
+        elif not is_quiet:
             say(f"{checked.name}: {text}" + ("\n" if "\n" in text else "") if several else text)
         verdicts[checked.holds] += 1
         kept += [checked] if pictures else []
         if options.fail_fast and checked.holds is False:
             break
-    if several and not options.json:
+    if several and not options.json and not is_quiet:
         counts = {
             "valid": verdicts[True],
             "not valid": verdicts[False],

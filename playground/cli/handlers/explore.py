@@ -21,6 +21,7 @@ from playground.io import (
     as_argument,
     cores,
     interrupts_noted,
+    outputs,
     peak_memory,
     read_duration,
     say,
@@ -51,7 +52,7 @@ class Options(msgspec.Struct, frozen=True):
 
 def explore_class(name: str, options: Options) -> int:
     """Only the schedule search of `playground test`, for a file or `--node` in a scenario. Returns the exit code."""
-    output = Output("--save", options.save, options.force, (name,)) if options.save is not None else None
+    output = _save_file(options, inputs=(name,))
     experiment = prepare_scenario(name)
     if not can_search(experiment.scenario):
         raise BadInput(
@@ -73,6 +74,11 @@ def explore_class(name: str, options: Options) -> int:
     elif output is not None:
         tell("Nothing was saved because no failure was found.")
     return examination.exit_code
+
+
+def _save_file(options: Options, inputs: tuple[str, ...] = ()) -> Output | None:
+    printed = "--json" if options.json else ""
+    return outputs({"--save": options.save}, options.force, inputs, printed).get("--save")
 
 
 def _facts(examination: Examination) -> dict[str, Any]:
@@ -101,7 +107,7 @@ def _facts(examination: Examination) -> dict[str, Any]:
 def explore_model(name: str, options: Options) -> int:
     """Search the model. Ctrl-C reports what was found so far. Returns the exit code."""
     search = Search(_bounded(model_named(name), options), options.states)
-    output = Output("--save", options.save, options.force) if options.save is not None else None
+    output = _save_file(options)
     with with_bug(options.plant):
         began = time.process_time()
         stop = _run(search, options)
@@ -156,4 +162,5 @@ def _save(search: Search, output: Output, planting: str) -> None:
     else:
         output.write(save(search.recording, origin_of(search.recording)))
         planting = ""  # A recording plants its bug itself.
-    tell(f"To open the counterexample on the dashboard: playground open {as_argument(output.path)}{planting}")
+    file = as_argument(output.path_for_commands)
+    tell(f"To open the counterexample on the dashboard: playground open {file}{planting}")

@@ -11,7 +11,19 @@ from algorithms.machine import counted
 from playground.checks import decide
 from playground.cluster import keep_new
 from playground.config import OPTIONS, allow_without_filter
-from playground.io import BadInput, Output, cores, outputs, say, say_file, say_json, tell, visible, visible_lines
+from playground.io import (
+    BadInput,
+    Output,
+    cores,
+    outputs,
+    prints_report,
+    say,
+    say_file,
+    say_json,
+    tell,
+    visible,
+    visible_lines,
+)
 from playground.labs import (
     ARCHIVE,
     LAYOUTS,
@@ -164,10 +176,11 @@ def grade_lab(
         raise BadInput(f"specify either the directory that contains {found.skeleton.name}, or a program with --node")
     if submission is not None and ARCHIVE.search(submission) and os.path.isfile(submission):
         raise BadInput(f"{visible(submission)} is an archive; add --csv if it holds a class, or else unpack it")
-    written = outputs(files, force)
+    written = outputs(files, force, printed="--json" if json else "")
+    prints_text = not json and not prints_report(written)
     marks: list[Mark] = []
     for mark in grade(found, submission, part, cores()):
-        if not json:
+        if prints_text:
             say("\n".join(reports.lines(mark, marks, full)))
         marks.append(mark)
     for option, output in written.items():
@@ -175,6 +188,6 @@ def grade_lab(
         output.write(f"{write(found, marks)}\n".encode())
     if json:
         say_json(reports.as_json(found, marks))
-    else:
+    elif prints_text:
         say(reports.summary(marks))
     return decide("fail" if mark.complaint else "unknown" if mark.is_undecided else "pass" for mark in marks).exit_code

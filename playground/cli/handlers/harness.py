@@ -10,7 +10,7 @@ from typing import Any, NamedTuple
 from algorithms.machine import Note, Received, Send
 from nodes.observation import Observation, Turn
 from playground.cli.handlers.run import run_all
-from playground.cli.handlers.run_options import Options
+from playground.cli.handlers.run_options import Options, output_files
 from playground.config import OPTIONS, NodeOptions
 from playground.io import CLIENTS, BadInput, brief, nearest, read_text, tell, visible
 from playground.model.catalogue import OWN_CODE
@@ -152,8 +152,17 @@ def run_tests(
     try:
         for number in range(test_count):
             options = Options(seed + number, observers=(log.observe,) if any(log) else (), tells_effort=True, **given)
+            if number == 0 and test_count > 1:
+                _reject_streams(options)
             if code := run_all([f"{OWN_CODE}-{flags.workload}"], options):
                 return code
         return 0
     finally:
         OPTIONS.reset(before)
+
+
+def _reject_streams(options: Options) -> None:
+    """Each run replaces the outputs of the one before. A stream would get them all, which suits only JSON's lines."""
+    for option, output in output_files(options, []).items():
+        if option != "--json" and not output.is_file and output.destination is not None:
+            raise BadInput(f"with --test-count, {option} requires a regular file, because each run replaces it")

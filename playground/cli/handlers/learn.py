@@ -321,7 +321,7 @@ def _write_page(lesson: Lesson, links: list[tuple[str, str]], page_file: Output 
         return
     content = page.encode()
     page_file.write(content)
-    if not page_file.is_device:
+    if page_file.is_file:
         say(f"Wrote {visible(page_file.path)} ({len(content) // 1_000:,} kB); open it in a browser.")
 
 

@@ -19,7 +19,7 @@ from playground.experiments import (
     row,
     summary,
 )
-from playground.io import WHOLE, BadInput, outputs, say, say_json, spread
+from playground.io import WHOLE, BadInput, outputs, prints_report, say, spread
 from playground.scripts.files import load
 from playground.system_api import chosen
 
@@ -39,10 +39,10 @@ def hunt_bugs(
     ]
     methods = [*dict.fromkeys((*methods, *(ablated(methods[0]) if options["ablate"] else ())))]
     refuse_bad(names, methods)
-    paths = {"--json": None if json == "-" else json, "--heat-map": options["picture"]}
+    paths = {"--json": json, "--heat-map": options["picture"]}
     written = outputs(paths, options["force"], (scenario or "",))
     found = []
-    show = say if json != "-" else lambda line: None
+    show = (lambda line: None) if prints_report(written) else say
     for method in methods:
         for result in hunt_all(names, method, jobs, repeat):
             found.append(result)
@@ -53,8 +53,6 @@ def hunt_bugs(
         show("\n".join(["", *heat_lines(found)]))
     for option, output in written.items():
         output.write((_as_json(found, first, seeds) + "\n" if option == "--json" else heat_map(found)).encode())
-    if json == "-":
-        say_json(_as_json(found, first, seeds))
     return int({hunt.name for hunt in found if hunt.result in ("caught", "equivalent")} != set(names))
 
 

@@ -6,20 +6,17 @@ from time import perf_counter
 from rich.console import Console
 
 from playground.experiments.placement import Answer, Question, answer, as_json, chosen, print_plots, print_table
-from playground.io import BadInput, outputs, say_json
+from playground.io import outputs, prints_report
 from playground.text import Report
 
 
 def compare(asked: Question, strategies: Sequence[str], plot: bool, json: str | None, force: bool) -> None:
-    if plot and json == "-":
-        raise BadInput("--plot and --json - both write to standard output; use one of them")
-    written = outputs({"--json": json}, force) if json != "-" else {}
+    written = outputs({"--json": json}, force, printed="--plot" if plot else "")
     answers = [_ask(name, asked) for name in chosen(strategies)]
-    if json == "-":
-        say_json(as_json(asked, answers))
-        return
     for output in written.values():
         output.write(as_json(asked, answers).encode() + b"\n")
+    if prints_report(written):
+        return
     console = Report()
     print_table(asked, answers, console)
     if plot:

@@ -19,7 +19,8 @@ from __future__ import annotations
 
 import os
 import time
-from collections.abc import Callable, Sequence
+from collections.abc import Sequence
+from contextlib import closing
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 import msgspec
@@ -47,9 +48,9 @@ from playground.io import (
     as_argument,
     freeze_loaded_code,
     interrupts_noted,
+    prints_report,
     say,
     say_file,
-    say_json,
     showing_progress,
     tell,
     visible,
@@ -101,44 +102,56 @@ EXIT_CODES_BY_SEVERITY = (EXIT_CODES["pass"], EXIT_CODES["undecided"], EXIT_CODE
 class JointReports:
     """The reports that cover all runs of one command: CI annotations, and files in JUnit, Markdown and HTML.
 
-    `outputs` has the output files by option, and `speak` prints one line of annotation.
+    `outputs` has the output files by option.
     """
 
-    def __init__(self, outputs: dict[str, Output], speak: Callable[[str], None]) -> None:
+    def __init__(self, outputs: dict[str, Output]) -> None:
         self._outputs = outputs
-        self._print_line = speak
         self._suites: list[Suite] = []
         self._chapters: list[Chapter] = []
         self._documents: list[Document] = []
 
     def add(self, running: Run, reports: RunReports, wall_seconds: float) -> None:
-        """Add a finished run, and rewrite the files so that they exist even if the next run crashes."""
+        """Add a finished run, and rewrite the files so that they exist even if the next run is killed."""
         result = reports.result
-        junit_file = self._outputs.get("--junit")
-        if junit_file or result.outcome != "pass":
+        if "--junit" in self._outputs or result.outcome != "pass":
             # Imported lazily, because a run that passes has no annotations.
-            from playground.report import annotate, as_junit_xml, suite_of
+            from playground.report import annotate, suite_of
 
             suite = suite_of(result, wall_seconds)
             self._suites.append(suite)
             for case in suite.cases:
-                annotate(running.scenario.name, running.scenario.where, case, self._print_line)
-            if junit_file:
-                junit_file.write(as_junit_xml(self._suites))
+                annotate(running.scenario.name, running.scenario.where, case, say)
 
-        markdown_file = self._outputs.get("--markdown")
-        if markdown_file:
-            from playground.text import as_markdown
-
+        if "--markdown" in self._outputs:
             self._documents.append(run_document(reports.brief, is_full=True))
-            markdown_file.write(as_markdown(self._documents).encode())
 
-        html_file = self._outputs.get("--html")
-        if html_file:
-            from playground.export import chapter, render_report_page
+        if "--html" in self._outputs:
+            from playground.export import chapter
 
             self._chapters.append(chapter(running, result, reports=reports))
-            html_file.write(render_report_page(self._chapters))
+
+        self._write({option: output for option, output in self._outputs.items() if output.is_file})
+
+    def close(self) -> None:
+        """Write the reports that go to streams, which cannot be rewritten."""
+        self._write({option: output for option, output in self._outputs.items() if not output.is_file})
+
+    def _write(self, outputs: dict[str, Output]) -> None:
+        if "--junit" in outputs and self._suites:
+            from playground.report import as_junit_xml
+
+            outputs["--junit"].write(as_junit_xml(self._suites))
+
+        if "--markdown" in outputs and self._documents:
+            from playground.text import as_markdown
+
+            outputs["--markdown"].write(as_markdown(self._documents).encode())
+
+        if "--html" in outputs and self._chapters:
+            from playground.export import render_report_page
+
+            outputs["--html"].write(render_report_page(self._chapters))
 
 
 # ---------------------------------------------------------------- entry points
@@ -170,13 +183,10 @@ def run_all(
     reject_conflicting_options(plans, options)
     _announce_long_runs(plans)
 
-    print_annotation = tell if options.prints_json else say
-    joint_reports = JointReports(outputs, speak=print_annotation)
-
     exit_codes = []
     # Make garbage collection cheaper. Freeze before the first cluster exists, because frozen objects are never freed.
     freeze_loaded_code()
-    with with_lazy_collector():
+    with with_lazy_collector(), closing(JointReports(outputs)) as joint_reports:
         for plan in plans:
             if isinstance(plan, Scenario):
                 # Keep any `--plant` option, so that the report's `repeat:` command injects the same bug.
@@ -432,7 +442,7 @@ def _write_reports(
     outputs: dict[str, Output],
     event_counts: dict[str, Any],
 ) -> None:
-    """Write the files of `--history` and `--json`, and print the report as JSON or as text.
+    """Write the files of `--history` and `--json`, and print the text report unless another replaces it.
 
     With the text report, this also saves the recording of a failure that cannot be reproduced.
     """
@@ -442,8 +452,7 @@ def _write_reports(
     if "--json" in outputs:
         outputs["--json"].write(reports_as_json(reports, wall_seconds, event_counts) + b"\n")
 
-    if options.prints_json:
-        say_json(reports_as_json(reports, wall_seconds, event_counts).decode())
+    if prints_report(outputs):
         return
 
     failure_trace: Sequence[str] = ()
@@ -475,7 +484,7 @@ def _save_unrepeatable_failure(run: Run, result: RunRecord, outputs: dict[str, O
     try:
         node = node_of(run.scenario.spec)
         if save_file := outputs.get("--save"):
-            path = save_file.path
+            path = save_file.path_for_commands
         else:
             content = save(run.recording, origin_of(run.recording, result))
             path = written(content, output=None, node=node, suffix=".json")

@@ -32,7 +32,7 @@ class Options(msgspec.Struct, frozen=True):
     given: str = ""
     """The path of the file that a scenario's steps refer to as `input` (`--input`)."""
     force: bool = False
-    """Whether to overwrite an output file even if the same option did not write it."""
+    """Whether to overwrite an output file even if it is not an earlier output."""
     verbose: bool = False
     events: EventOptions = EventOptions()
     junit: str | None = None
@@ -43,10 +43,8 @@ class Options(msgspec.Struct, frozen=True):
     """Whether every run needs evidence of activity to pass, and not only those that `requires_evidence` selects."""
     markdown: str | None = None
 
-    @property
-    def prints_json(self) -> bool:
-        """Whether the JSON report replaces the text report on standard output (`--json -`)."""
-        return self.json == "-"
+    prints_json = False
+    """Every output, also `--json -`, is written through its `Output`."""
 
 
 def reject_single_run_options(options: Options, how_to_choose_one: str) -> None:
@@ -62,7 +60,7 @@ def reject_single_run_options(options: Options, how_to_choose_one: str) -> None:
 
 
 def reject_conflicting_options(plans: Sequence[object], options: Options) -> None:
-    """Raise BadInput if two results would go to the same file, or to standard output."""
+    """Raise BadInput if two results would go to the same file."""
     if len(plans) > 1:
         has_comparison = not all(isinstance(plan, Scenario) for plan in plans)
         if has_comparison and (options.junit or options.html or options.markdown):
@@ -73,14 +71,11 @@ def reject_conflicting_options(plans: Sequence[object], options: Options) -> Non
         if any(single_scenario_paths):
             raise BadInput(f"--json, --history, --save, {FILE} and --input work with one scenario only")
 
-    if options.prints_json and options.events.shown:
-        raise BadInput(f"--json - and --events both use stdout; write the events to a file with {FILE} FILE")
-
 
 def output_files(options: Options, names: list[str]) -> dict[str, Output]:
     """Return the output files, by option. Raise BadInput if one of them cannot be written."""
     paths = {
-        "--json": None if options.prints_json else options.json,
+        "--json": options.json,
         "--history": options.history,
         "--save": options.save,
         FILE: options.events.file,
@@ -88,4 +83,5 @@ def output_files(options: Options, names: list[str]) -> dict[str, Output]:
         "--html": options.html,
         "--markdown": options.markdown,
     }
-    return outputs(paths, force=options.force, inputs=(*names, options.given))
+    printed = "--events" if options.events.shown else ""
+    return outputs(paths, force=options.force, inputs=(*names, options.given), printed=printed)

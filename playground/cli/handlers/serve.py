@@ -38,6 +38,7 @@ from playground.io import (
 )
 from playground.language import LONGEST_SENTENCE
 from playground.nemesis import Chaos
+from playground.record import RunRecord
 from playground.report import as_json, print_report
 from playground.runner import Run, refuse_gaps
 from playground.scripts.files import Scenario
@@ -106,7 +107,8 @@ def serve_cluster(what: Sequence[str], options: Options) -> int:
     if options.program:
         find_program(options.program)
     paths = {"--save": options.save, "--history": options.history}
-    files = outputs(paths, options.force, tuple(what))
+    files = outputs(paths, options.force, tuple(what), printed="--json" if options.json else "")
+    reserves_stdout = options.json or any(file.is_printed for file in files.values())
     binding = Binding(_address(options.host), 0 if options.program and options.port is None else options.port)
     if binding.warning:
         tell(f"playground: {binding.warning}")
@@ -114,8 +116,8 @@ def serve_cluster(what: Sequence[str], options: Options) -> int:
         drivers = Drivers(stack, options.program or (), chaos, options.control_port)
         code = 0
         stack.enter_context(saved_after_an_error(lambda: drivers.run, files, lambda run, _: origin_of(run.recording)))
-        if options.headless or options.json or options.duration is not None or not can_show_screen():
-            run = _serve_headless(scenario, binding, options, drivers)
+        if options.headless or reserves_stdout or options.duration is not None or not can_show_screen():
+            run = _serve_headless(scenario, binding, options, drivers, reserves_stdout)
         else:
             from tui.app import serve
 
@@ -149,7 +151,9 @@ def _address(host: str) -> str:
 
 
 @with_lazy_collector()
-def _serve_headless(scenario: Scenario, binding: Binding, options: Options, drivers: Drivers) -> Run:
+def _serve_headless(
+    scenario: Scenario, binding: Binding, options: Options, drivers: Drivers, reserves_stdout: bool
+) -> Run:
     duration = read_duration(options.duration) if options.duration is not None else sys.maxsize
     if duration < 0:
         raise BadInput(f"--time must be a duration such as 30s, not {options.duration}")
@@ -166,7 +170,7 @@ def _serve_headless(scenario: Scenario, binding: Binding, options: Options, driv
                 _announce_as_json(ports, drivers.control)
             else:
                 _announce(ports, drivers.control, is_brief=bool(options.program))
-            drivers.start_program(STDERR if options.json else None)  # Our own output must stay JSON.
+            drivers.start_program(STDERR if reserves_stdout else None)  # Our own output must stay parsable.
             if not options.program:  # Otherwise standard input is the program's.
                 prompt.listen(drivers.remote)
             while not signals and server.world.now < end and not drivers.are_done():
@@ -282,16 +286,8 @@ def _report(run: Run, drivers: Drivers, options: Options, files: dict[str, Outpu
     if "--history" in files:
         files["--history"].write(history_of(run, result.not_done))
     again = ""
-    if options.save is not None:
-        content = save(run.recording) + b"\n"
-        files["--save"].write(content)
-        again = f"To replay the run: playground replay {as_argument(options.save)}"
-        if len(content) <= RECORDING:  # The replay takes a while, and Ctrl-C must not cost the run.
-            files["--save"].write(save(run.recording, origin_of(run.recording, own)) + b"\n")
-        else:
-            again = (
-                f"The recording is {len(content) // MB} MB, but playground replay is limited to {RECORDING // MB} MB."
-            )
+    if "--save" in files:
+        again = _save(run, own, files["--save"])
     elif result.verdict != "pass" and not result.gaps:
         again = how_to_replay(run.recording, own)
     if options.json:
@@ -305,3 +301,15 @@ def _report(run: Run, drivers: Drivers, options: Options, files: dict[str, Outpu
     if [check.name for check in result.checks if check.verdict != "pass"] == ["program"]:
         refuse_gaps((gateway for _, gateway in server.ports.gateways), "the program has failed")
     return result.exit_code
+
+
+def _save(run: Run, result: RunRecord, output: Output) -> str:
+    """Write the recording, and return a sentence on how to replay it."""
+    content = save(run.recording)
+    if len(content) > RECORDING:
+        output.write(content)
+        return f"The recording is {len(content) // MB} MB, but playground replay is limited to {RECORDING // MB} MB."
+    if output.is_file:  # The replay for the record takes a while, and Ctrl-C must not cost the run.
+        output.write(content)
+    output.write(save(run.recording, origin_of(run.recording, result)))
+    return f"To replay the run: playground replay {as_argument(output.path_for_commands)}"

@@ -116,7 +116,7 @@ def shrink_class(
         say_file(found.failures[0].content(".toml").decode().rstrip())
     else:
         output.write(found.failures[0].content(".toml"))
-        tell(how_to_look(output.path, experiment.name, is_scenario=True))
+        tell(how_to_look(output.path_for_commands, experiment.name, is_scenario=True))
     return True
 
 
@@ -195,7 +195,7 @@ def _write(shrinker: Shrinker, seeds: str, output: Output | None, plant: str | N
         output.write(text.encode())
     tell(seeds)
     if output is not None and check.name != EXCEPTION:
-        file = as_argument(output.path)
+        file = as_argument(output.path_for_commands)
         spec = shrinker.best.spec
         node = node_of(spec)
         # The screen cannot be opened with a user's class, and a scenario may not run one by itself.

@@ -2,7 +2,7 @@
 
 import math
 import time
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Iterable, Sequence
 from functools import partial
 from typing import Any, NamedTuple
 
@@ -33,6 +33,7 @@ from playground.io import (
     BadInput,
     Workers,
     cores,
+    say,
     showing_progress,
 )
 from playground.report import annotate
@@ -88,7 +89,7 @@ def sweep_all(names: Sequence[str], options: Options, path: str | None, files: F
     seeds = range(seeds.start, int(WHOLE.most) + 1) if options.is_endless else seeds
     limit = math.inf if options.time is None else read_seconds(options.time)
     refuse_empty(options.known)
-    experiments, scenarios = _prepared(names, options, files.speak)
+    experiments, scenarios = _prepared(names, options)
     has_fixed_end = not options.is_endless and options.time is None
     announce_cost(scenarios, seeds.stop - seeds.start if has_fixed_end else 1, local_jobs(options.jobs, options.dask))
     evidence = [experiment.plan.evidence for experiment in experiments]
@@ -96,7 +97,7 @@ def sweep_all(names: Sequence[str], options: Options, path: str | None, files: F
     failing = None
     if options.is_default and len(scenarios) == 1 and can_search(scenarios[0]):
         began = time.monotonic()
-        failing, doubts = _searched(experiments[0], options, limit, files)
+        failing, doubts = _searched(experiments[0], options, limit)
         evidence = [evidence[0].plus(doubts)]
         if failing is not None:
             scenarios = [failing]
@@ -108,7 +109,7 @@ def sweep_all(names: Sequence[str], options: Options, path: str | None, files: F
         trouble = None
         with hired(options.jobs, options.dask, total) as workers:
             store.begin(scenarios, str(workers))
-            follower = Follower(scenarios, store, SweepProgress(total, limit), files.speak, options.known)
+            follower = Follower(scenarios, store, SweepProgress(total, limit), options.known)
             for outcomes, before in zip(follower.outcomes.values(), evidence, strict=False):
                 outcomes.evidence = before
             sweep = Sweep(list(map(without_unused_meters, scenarios)), seeds, workers, mixes=options.profile is None)
@@ -119,31 +120,29 @@ def sweep_all(names: Sequence[str], options: Options, path: str | None, files: F
                 trouble = error
             summary = store.end(state, follower.outcomes)
         if failing is None:  # The story has told that run, whose single messages no total of faults describes.
-            files.speak(totals_text(summary if options.verbose else _abridged(summary, follower.outcomes)))
+            say(totals_text(summary if options.verbose else _abridged(summary, follower.outcomes)))
         if store.path is not None:
-            files.speak(f"To see the stored results: {show_command(summary, store.path)}")
+            say(f"To see the stored results: {show_command(summary, store.path)}")
         if follower.first_failure is not None and failing is None:
-            files.speak(f"To reproduce the first failure: {follower.first_failure.repeat}")
+            say(f"To reproduce the first failure: {follower.first_failure.repeat}")
         files.write(store, summary, scenarios)
     if trouble is not None:
         raise trouble
     return _exit_code(summary, follower.outcomes.values())
 
 
-def _prepared(
-    names: Sequence[str], options: Options, speak: Callable[[str], None]
-) -> tuple[list[Experiment], list[Scenario]]:
+def _prepared(names: Sequence[str], options: Options) -> tuple[list[Experiment], list[Scenario]]:
     """What each name stands for, and its scenario with the settings. Raises BadInput."""
     experiments = [prepare_scenario(name, options.profile, options.settings) for name in dict.fromkeys(names)]
     for experiment in experiments:
         _reject_excerpt_without_faults(experiment.scenario, options.settings)
     for sentence in (sentence for experiment in experiments for sentence in experiment.opening):
-        speak(sentence)
+        say(sentence)
     scenarios = [edited(experiment.scenario, options.settings) for experiment in experiments]
     for place, scenario in enumerate(scenarios):
         refuse_unknown_checks(scenario)
         if scenario.source and scenario.source.alternatives:
-            speak(f"Sweeping only one configuration: {scenario.title} (use --set to choose another)")
+            say(f"Sweeping only one configuration: {scenario.title} (use --set to choose another)")
             scenarios[place] = edited(scenario, first_design(scenario.source.alternatives))
     return experiments, scenarios
 
@@ -157,7 +156,7 @@ def _reject_excerpt_without_faults(scenario: Scenario, settings: Sequence[str]) 
         )
 
 
-def _searched(experiment: Experiment, options: Options, limit: float, files: Files) -> tuple[Scenario | None, Evidence]:
+def _searched(experiment: Experiment, options: Options, limit: float) -> tuple[Scenario | None, Evidence]:
     """Give a user's node the schedule search first, with half of a time limit at most. Raises KeyboardInterrupt.
 
     Returns the scenario of its failure, if there is one; the sweep then runs only that. Its doubts are the sweep's too.
@@ -167,12 +166,12 @@ def _searched(experiment: Experiment, options: Options, limit: float, files: Fil
     from playground.usercode.testing.report import search_text
 
     examination = Examination(experiment, Limits(options.jobs or cores(), search_time=limit / 2)).run()
-    files.speak(search_text(examination))
+    say(search_text(examination))
     if (failure := next(iter(examination.failures), None)) is None:
         if examination.is_interrupted:
             raise KeyboardInterrupt
         return None, Evidence(doubts=examination.decision.gaps)
-    files.speak(how_to_look(saved(failure, None, experiment.name), experiment.name))
+    say(how_to_look(saved(failure, None, experiment.name), experiment.name))
     with node_options(NodeOptions(experiment.name)):
         return load(saved(failure, None, experiment.name, ".toml")), Evidence()
 
@@ -205,13 +204,11 @@ class Follower:
         scenarios: Sequence[Scenario],
         store: Store,
         progress: SweepProgress,
-        speak: Callable[[str], None],
         known: Sequence[str] = (),
     ) -> None:
         self._scenarios = {scenario.typed: scenario for scenario in scenarios}
         self._store = store
         self._progress = progress
-        self._speak = speak
         self.outcomes = {scenario.typed: Outcomes(known, imitated_products(scenario.spec)) for scenario in scenarios}
         self._printed = 0
         self.first_failure: SeedResult | None = None
@@ -241,9 +238,9 @@ class Follower:
         self._progress.hide()
         name = f"{failure.scenario}, " if len(self._scenarios) > 1 else ""
         mark = "?" if failure.details.is_undecided else "✗"
-        self._speak(f"{mark} {name}seed {failure.seed}: {failure.complaint}\n  repeat: {failure.repeat}")
+        say(f"{mark} {name}seed {failure.seed}: {failure.complaint}\n  repeat: {failure.repeat}")
         self._printed += 1
         self.first_failure = self.first_failure or failure
         if self._printed <= MOST_ANNOTATIONS:
             scenario = self._scenarios[failure.scenario]
-            annotate(scenario.name, scenario.where, as_case(failure), self._speak)
+            annotate(scenario.name, scenario.where, as_case(failure), say)

@@ -6,7 +6,6 @@ They are written from the store run by run, so their size takes no memory.
 import json
 import sys
 from collections.abc import Iterator, Mapping, Sequence
-from contextlib import redirect_stdout
 from itertools import chain, islice
 from typing import Any
 
@@ -28,18 +27,10 @@ class Files:
     """`paths` are by option, None where it was not given. Raises BadInput at once if one cannot be written."""
 
     def __init__(self, paths: Mapping[str, str | None], force: bool, inputs: tuple[str, ...]) -> None:
-        given = dict(paths)
-        self._prints_json = given.get("--json") == "-"
-        if self._prints_json:
-            del given["--json"]
-        self._outputs = outputs(given, force, inputs)
-        self.speak = tell if self._prints_json else say
-        """Prints what is meant for people."""
+        self._outputs = outputs(paths, force, inputs)
 
     def write(self, store: Store, summary: Summary, scenarios: Sequence[Scenario]) -> None:
         """Write them. Those that need no further run come first, in case somebody presses Ctrl-C again."""
-        if self._prints_json:
-            print_json(store, summary)
         if output := self._outputs.get("--json"):
             output.write(map(str.encode, _as_json(store, summary)))
         if output := self._outputs.get("--junit"):
@@ -50,7 +41,7 @@ class Files:
         named = {scenario.typed: scenario for scenario in scenarios}
         for total in summary.totals:
             for case in _never(total):
-                annotate(named[total.scenario].name, named[total.scenario].where, case, self.speak)
+                annotate(named[total.scenario].name, named[total.scenario].where, case, say)
         first = next((_as_run(named[failure.scenario], failure) for failure in failures if failure.digest), None)
         if output := self._outputs.get("--html"):
             from playground.export import sweep_page
@@ -63,8 +54,7 @@ class Files:
         from playground.cli.handlers.shrink import shrink_run
 
         try:
-            with redirect_stdout(sys.stderr if self._prints_json else sys.stdout):
-                shrink_run(scenario, "", SHRINKING, output)
+            shrink_run(scenario, "", SHRINKING, output)
         except BadInput as error:
             tell(f"playground: seed {scenario.seed} was not shrunk: {error}")
 

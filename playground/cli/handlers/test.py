@@ -26,7 +26,6 @@ from msgspec.structs import replace
 from rich.text import Text
 
 from playground.checks import Remark
-from playground.cli.habits import STANDARD_OUTPUT
 from playground.cluster import keep_new
 from playground.config import NO_OPTIONS, node_options
 from playground.experiments import refuse_empty
@@ -39,7 +38,6 @@ from playground.io import (
     as_argument,
     as_command,
     outputs,
-    say_json,
     tell,
     visible,
     with_deadline,
@@ -112,11 +110,10 @@ def test_code(
     options = replace(options, env=with_values(options.env))
     if options.env:  # The commands in the report end up in files and logs.
         given = given | as_typed({"env": names_of(options.env)})
-    prints_json = options.json == STANDARD_OUTPUT
     files = _output_files(options, failure_file)  # Reject unusable paths before spending time on the test.
     limits = _choose_limits(options, kind, given, failure_file)
     started_at = monotonic()
-    console = Report(stderr=prints_json)
+    console = Report()
     command = _format_command(options.programs, given)
 
     LONG_COMPUTATIONS.forget()  # This state is per process, and may describe the code of an earlier test.
@@ -142,7 +139,7 @@ def test_code(
     if failure_file and not options.to:  # The failure is already saved.
         saved_paths = [failure_file] * len(failures)
     else:
-        saved_paths = list(_save_failures(failures, options, kind, experiment.name))
+        saved_paths = list(_save_failures(failures, files.get("--to"), options, kind, experiment.name))
 
     if failure_file:
         # A command that names the file cannot search, so the suggested search spells out the file's options.
@@ -290,8 +287,7 @@ def _choose_limits(options: Options, kind: Kind, given: Typed, failure_file: str
 
 def _output_files(options: Options, failure_file: str) -> dict[str, Output]:
     """Return the files that the test may write, keyed by flag. Raises BadInput if a path cannot be used."""
-    json_path = None if options.json == STANDARD_OUTPUT else options.json
-    paths = {"--json": json_path, "--junit": options.junit, "--to": options.to}
+    paths = {"--json": options.json, "--junit": options.junit, "--to": options.to}
     return outputs(paths, force=options.force, inputs=(*options.programs, options.scenario, failure_file))
 
 
@@ -384,14 +380,16 @@ def _remember(memory: Memory, failures: Sequence[Failure], examination: Examinat
         memory.keep(examination.retrial.recipe, is_gone=True)
 
 
-def _save_failures(failures: Sequence[Failure], options: Options, kind: Kind, name: str) -> Iterator[str]:
+def _save_failures(
+    failures: Sequence[Failure], output: Output | None, options: Options, kind: Kind, name: str
+) -> Iterator[str]:
     """Save each failure and yield its path. If saving fails, print the error and yield "", so the report survives."""
     for index, failure in enumerate(failures):
         try:
-            if options.to and index == 0:
-                yield saved(failure, Output("--to", options.to, options.force), name)
-            elif options.to:
-                yield _save_under_free_name(failure, Path(options.to))
+            if output is not None and index == 0:
+                yield saved(failure, output, name)
+            elif output is not None and output.is_file:
+                yield _save_under_free_name(failure, Path(output.path))
             elif kind == "programs":
                 first_program = setup_of(options).lines[0]
                 yield _save_under_free_name(failure, Path(f"{stem_of(first_program)}-failure.toml"))
@@ -415,13 +413,9 @@ def _write_reports(
     options: Options,
 ) -> None:
     """Build and write the JSON and JUnit reports, each only if it was requested."""
-    prints_json = options.json == STANDARD_OUTPUT
-    if prints_json or "--json" in files:
+    if "--json" in files:
         text = json.dumps(masked_data(build_json(), options.env), ensure_ascii=False)
-        if prints_json:
-            say_json(text)
-        else:
-            files["--json"].write(f"{text}\n".encode())
+        files["--json"].write(f"{text}\n".encode())
     if "--junit" in files:
         suite = build_suite()
         cases = [case._replace(complaint=masked(case.complaint, options.env)) for case in suite.cases]

@@ -17,7 +17,7 @@ def written(content: bytes, output: Output | None, node: str, suffix: str) -> st
         digest = blake2b(content, digest_size=4).hexdigest()
         return str(keep_new(state_folder() / "found", f"{stem}-{digest}", suffix, content))
     output.write(content)
-    return output.path
+    return output.path_for_commands
 
 
 def saved(failure: Failure, output: Output | None, node: str, suffix: str = "") -> str:

@@ -249,7 +249,7 @@ def test_json_says_the_same(capsys: pytest.CaptureFixture[str], tmp_path: Path) 
         ("--virtual-nodes 0", "0 is not in the range"),
         ("--hash sha0", 'unknown hash "sha0"; valid hashes: blake2b'),
         ("--strategy bounded-ring --load-bound 1", "the load bound must be greater than 1, not 1"),
-        ("--plot --json -", "--plot and --json - both write to standard output"),
+        ("--plot --json -", "--plot and --json would write to standard output"),
         (
             "--json /nowhere/told.json --keys 9",
             "/nowhere/told.json cannot be written: directory /nowhere does not exist",

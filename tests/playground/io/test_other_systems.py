@@ -120,14 +120,14 @@ def test_a_file_that_is_open_elsewhere_is_tried_again_and_then_left_whole(window
 
     monkeypatch.setattr(os, "replace", replace_unless_open)
     monkeypatch.setattr(output_file, "PAUSE", 0)
-    Path("a.json").write_bytes(b"old")
-    output = output_file.Output("--json", "a.json", force=True)
+    Path("a.xml").write_bytes(b"old")
+    output = output_file.Output("--junit", "a.xml", force=True)
     if content == b"old":
-        with pytest.raises(BadInput, match=r"a\.json cannot be written: it is open in another program"):
+        with pytest.raises(BadInput, match=r"a\.xml cannot be written: it is open in another program"):
             output.write(b"new")
     else:
         output.write(b"new")
-    assert {each.name: each.read_bytes().strip() for each in Path().iterdir()} == {"a.json": content}
+    assert {each.name: each.read_bytes().strip() for each in Path().iterdir()} == {"a.xml": content}
 
 
 # ---------------------------------------------------------------- processes

@@ -200,7 +200,7 @@ def test_a_terminal_that_claims_no_width_gets_a_report(
 def test_what_the_system_refuses_is_not_blamed_on_standard_output(folder: Path) -> None:
     command = f"mkdir gone; cd gone; rmdir ../gone; {sys.executable} -m playground run raft-leader-crash --json x"
     ran = subprocess.run(["bash", "-c", command], stderr=subprocess.PIPE, text=True, check=False)
-    assert (ran.returncode, ran.stderr) == (2, "playground: operating system error: No such file or directory\n")
+    assert (ran.returncode, ran.stderr) == (2, "playground: x cannot be written: No such file or directory\n")
 
 
 @pytest.mark.slow
