@@ -4,7 +4,6 @@ They are written from the store run by run, so their size takes no memory.
 """
 
 import json
-import sys
 from collections.abc import Iterator, Mapping, Sequence
 from itertools import chain, islice
 from typing import Any
@@ -98,8 +97,7 @@ def _suite(total: Total, runs: Iterator[SeedResult], figures: Mapping[str, Mappi
 
 def print_json(store: Store, summary: Summary, failed: bool = False) -> None:
     """Print a sweep with its runs, or those that `failed`, as one object."""
-    for piece in _as_json(store, summary, failed):
-        sys.stdout.write(piece)
+    Output("--json", "-").write(map(str.encode, _as_json(store, summary, failed)))
 
 
 def _as_json(store: Store, summary: Summary, failed: bool = False) -> Iterator[str]:

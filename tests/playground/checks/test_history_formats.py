@@ -252,4 +252,5 @@ def test_drawings_replace_earlier_drawings_and_nothing_else(checked: Checked) ->
     for _ in range(2):
         assert checked(done("read", "nil", "3"), "--svg", "a.svg", "--html", "a.html")[0] == 1
     assert all("cannot be placed" in Path(name).read_text(encoding="utf-8") for name in ("a.svg", "a.html"))
-    assert checked(done("write", "1"), "--svg", "a.html")[0] == 2
+    Path("a.svg").write_text("<svg/>", encoding="utf-8")
+    assert checked(done("write", "1"), "--svg", "a.svg")[0] == 2

@@ -309,8 +309,6 @@ def test_a_run_with_a_file_is_verified_and_replayed(keeping, capsys, monkeypatch
     ("line", "sentence"),
     [
         (f"sweep raft-leader-crash --from {2**63 - 1} --seeds 2", f"2 seeds starting at {2**63 - 1} would exceed"),
-        ("run raft-leader-crash --save -", "--save requires a file path and does not accept -"),
-        ("run raft-leader-crash --history -", "--history requires a file path and does not accept -"),
         ("learn --text", "--text requires a lesson name"),
     ],
 )

@@ -78,7 +78,7 @@ def test_a_replay_has_the_same_events(folder: Path, capsys: pytest.CaptureFixtur
         (["--only", "n1"], "--only requires --events or --events-to FILE"),
         (["--events", "--around", "-2s"], "--around must be a non-negative duration"),
         (["--events", "--around", "soon"], "soon"),
-        (["--events", "--json", "-"], "--events-to FILE"),
+        (["--events", "--json", "-"], "--events and --json would write to standard output"),
     ],
 )
 def test_options_that_make_no_sense_get_one_sentence(

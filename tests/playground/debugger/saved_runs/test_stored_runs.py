@@ -58,8 +58,8 @@ def test_a_recording_holds_its_release_verdict_and_typed_commands():
     assert (found.release, found.digest, found.verdict) == (this_release(), digest, "pass")
     assert [(each.name, each.held, each.expected) for each in found.checks] == [("linearizable", False, "fail")]
     assert 32 <= len(found.checkpoints) <= 64
-    assert found.history.content("").rstrip() == Path("history.jsonl").read_bytes().rstrip()
-    assert found.events.content("").rstrip() == Path("events.jsonl").read_bytes().rstrip()
+    for lines, name in ((found.history, "history.jsonl"), (found.events, "events.jsonl")):
+        assert lines.content("") == Path(name).read_bytes().replace(b'"generator":"playground",', b"", 1)
     assert (recording.interventions[0].typed, recording.interventions[0].text) == (
         "put x 1 on c1",
         "raft: put x 1 on c1",
