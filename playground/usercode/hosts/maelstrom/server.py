@@ -27,6 +27,7 @@ from algorithms.machine import (
     SetTimer,
     Started,
     TimerFired,
+    WallClock,
 )
 from algorithms.maelstrom.examples import EXAMPLES
 from algorithms.maelstrom.node import Node
@@ -209,11 +210,14 @@ class Lives:
 
     def __call__(self) -> Server:
         self.boots += 1
-        return Server(self)
+        return ServerWithWallClock(self) if self.setup.settings.mode == "virtual-time" else Server(self)
 
 
 class Server:
     """One life of a server, from a boot to its end. It passes events to the guest, and carries out its lines."""
+
+    wall_offset = 0
+    """As in `WallClock`. The world updates it only for a `ServerWithWallClock`."""
 
     def __init__(self, lives: Lives) -> None:
         self.lives = lives
@@ -483,7 +487,7 @@ class Server:
         lives = self.lives
         before = self._inputs[-1].key if self._inputs else (lives.setup.seed, lives.name, lives.boots)
         key = next_key(before, line, now)
-        self._inputs.append(Input(line, now, key, lives.wants_attributes, lives.shared.referee.named))
+        self._inputs.append(Input(line, now, key, lives.wants_attributes, lives.shared.referee.named, self.wall_offset))
         # A real process may act differently a second time, so going back in time must not ask it again.
         is_repeatable = self._settings.mode in REPEATABLE and not self._is_polled
         shared = {} if is_repeatable and not self._settings.transcript else shared_transcript(lives.setup)
@@ -599,6 +603,10 @@ class Server:
         last_words = tuple(visible(logged.expandtabs(2)) for logged in self._log)
         self.lives.offences.append(Offence(check, self.lives.name, self.end, last_words, exception, self.has_flooded))
         self._effects.append(Note(self.end.partition("\n")[0], rule=DIES.id))
+
+
+class ServerWithWallClock(Server, WallClock):
+    """A server whose guest is a Python program in virtual time. Other guests have no simulated wall clock."""
 
 
 def topology(shape: str, nodes: tuple[str, ...]) -> dict[str, list[str]]:

@@ -32,6 +32,8 @@ class Input(NamedTuple):
     """Whether the output should have the attributes of a class."""
     named: tuple[str, ...] = ()
     """The names that rules mention. Properties and class variables of these names count as attributes."""
+    wall_offset: int = 0
+    """How far the node's wall clock is ahead of `now`."""
 
 
 class Output(NamedTuple):

@@ -220,6 +220,7 @@ class SimulatedProgram(Guest):
         self._command = command
         self._process: Process | None = None
         self._booted_at = self._now = 0
+        self._wall_offset = 0
         self._tracebacks = Tracebacks()
         self._reading = self._settled = VariableSnapshot()
         """Its variables now, and when they were last not midway."""
@@ -230,6 +231,7 @@ class SimulatedProgram(Guest):
         line = given.line
         turn = _Turn()
         self._now = max(self._now, given.now)
+        self._wall_offset = given.wall_offset
         if self._process is None:
             self._process, line = self._boot(given, turn)
             self._exchange(self._process, [], turn)
@@ -277,7 +279,7 @@ class SimulatedProgram(Guest):
     def _exchange(self, process: Process, news: list[calls.News], turn: _Turn) -> None:
         """A sync is answered at once: the server holds back what follows it until the disk has the data."""
         while True:
-            turn.due, made = process.ask((self._now - self._booted_at, EPOCH + self._now, news))
+            turn.due, made = process.ask((self._now - self._booted_at, EPOCH + self._now + self._wall_offset, news))
             for call in made:
                 if type(call) is calls.Variables:
                     self._reading = self._reading.after(*astuple(call))

@@ -127,6 +127,18 @@ def test_two_readings_of_a_clock_differ_as_on_a_real_computer() -> None:
     assert failures(run(with_program(text))) == {}
 
 
+def test_a_skew_moves_the_wall_clock_and_not_the_monotonic_one() -> None:
+    text = on_each_request("serve(line, id=round(time.time() - time.monotonic()))")
+    session = Session(with_program(text, "unique-ids", "rate=0").spec, 1)
+    differences = []
+    for offset in ("0s", "+5s"):
+        session.do(f"skew n0 {offset}")
+        request = session.do("maelstrom: rpc n0 generate").request_id
+        session.run_until(session.world.now + 100_000)
+        differences.append(session.outcome(request).value)
+    assert differences[1] - differences[0] == 5
+
+
 def test_after_a_pause_the_clock_has_jumped_and_a_timer_runs_out_once() -> None:
     ticking = """
 ticks = []
