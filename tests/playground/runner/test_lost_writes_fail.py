@@ -278,7 +278,7 @@ def test_the_first_line_and_the_verdict_have_the_same_sign(steps, sign):
 @pytest.mark.slow
 def test_no_report_claims_that_all_is_well_beside_skipped_records():
     steps = "wait 1s\ntopic alter orders --retention 200ms --segment-time 100ms\npause consumers\nwait 3s\n"
-    header = f"{BROKER}set broker.log_retention_check_interval=100ms\n"
+    header = f"{BROKER}set broker.log_retention_check_interval=100ms\nset expect.may_fail=skipped-record\n"
     run = played(read_file(f"{header}{steps}resume consumers\nwait 3s\n", "test.chaos"))
     report = report_of(run.with_overview(run.result()))
     assert report.result.figures["broker"].never_read
