@@ -101,7 +101,7 @@ lazy from .long_computations import (
 lazy from .markers import Format
 lazy from .memory import memory_of, peak_memory, physical_memory
 lazy from .notices import inform, warn
-lazy from .output_file import PRIVATE, Output, create, outputs, prints_report, replace
+lazy from .output_file import PRIVATE, Output, create, outputs, prints_report, replace, require_writable_directory
 lazy from .packed_list import PackedList
 lazy from .problems import Problem, problem_of, unsupported
 lazy from .process_pool import WatchedPool

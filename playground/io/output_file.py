@@ -185,8 +185,28 @@ def prints_report(files: Mapping[str, Output]) -> bool:
     return any(output.is_printed and option not in WITHOUT_VERDICT for option, output in files.items())
 
 
+def require_writable_directory(path: str) -> None:
+    """Raise BadInput unless files can be created in this directory, or else in its nearest parent that exists."""
+    folder = os.path.realpath(path)
+    while not os.path.exists(folder) and folder != os.path.dirname(folder):
+        folder = os.path.dirname(folder)
+    try:
+        _try_creating_a_file(folder)
+    except OSError as error:
+        raise BadInput(f"{visible(path)} cannot be written: {error.strerror}") from None
+
+
+def _try_creating_a_file(folder: str) -> None:
+    """Raise OSError if that fails. Permission bits say nothing about ACLs or read-only mounts."""
+    try:
+        with _beside(os.path.join(folder, "probe"), b"") as temporary:
+            os.unlink(temporary)
+    except OSError as error:
+        raise OSError(error.errno, f"no file can be created in {visible(folder)} ({error.strerror})") from None
+
+
 def _check_replaceable(path: str) -> None:
-    """Raise OSError if `replace` would fail. It tries, because permission bits say nothing about ACLs or mounts."""
+    """Raise OSError if `replace` would fail."""
     folder = os.path.dirname(path)
     if folder and not os.path.isdir(folder):
         raise FileNotFoundError(errno.ENOENT, f"directory {visible(folder)} does not exist")
@@ -194,13 +214,7 @@ def _check_replaceable(path: str) -> None:
         os.stat(path)  # The name may be too long, or a loop of links.
 
     target = os.path.realpath(path)
-    try:
-        with _beside(target, b"") as temporary:
-            os.unlink(temporary)
-    except OSError as error:
-        reason = f"no file can be created in {visible(os.path.dirname(target))} ({error.strerror})"
-        raise OSError(error.errno, reason) from None
-
+    _try_creating_a_file(os.path.dirname(target))
     if sys.platform != "win32" and os.path.exists(target):
         directory = os.stat(os.path.dirname(target))
         if directory.st_mode & stat.S_ISVTX and os.geteuid() not in (0, directory.st_uid, os.stat(target).st_uid):

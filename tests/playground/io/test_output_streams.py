@@ -115,7 +115,7 @@ def test_two_outputs_on_one_stream_are_rejected(command):
 
 @pytest.mark.slow
 @needs_unix
-@pytest.mark.parametrize("options", ["/dev/stdout >> log", "/dev/stderr --force 2>> log", "log --force >> log"])
+@pytest.mark.parametrize("options", ["/dev/stdout --force >> log", "/dev/stderr 2>> log", "log >> log"])
 def test_a_redirected_file_keeps_its_lines(options):
     Path("log").write_text("earlier\n", encoding="utf-8")
     command = f'"$0" -m playground run a.chaos --markdown {options} && echo later >> log'
@@ -218,6 +218,7 @@ def test_a_read_only_directory_is_rejected_at_once(path, force):
         "trace a.chaos --output out",
         "export a.chaos --html out",
         "serve raft --save out",
+        pytest.param("web --static out/site", marks=pytest.mark.slow),
     ],
 )
 def test_a_read_only_file_system_is_reported_before_the_run(command, monkeypatch):

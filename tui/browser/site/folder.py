@@ -10,7 +10,7 @@ import json
 import re
 from pathlib import Path
 
-from playground.io import BadInput, cache_folder, read_text, visible
+from playground.io import BadInput, cache_folder, read_text, require_writable_directory, visible
 from playground.scripts.files import load
 from playground.teaching.lessons import EDGE, Course
 from tui.browser.site.bundle import archive, compiled, python_files, standard_zip, write_files
@@ -43,6 +43,7 @@ It contains CPython, under the Python Software Foundation License: https://docs.
 def write_site(folder: str, course: str | None = None) -> int:
     """Write the folder, or update one that was written before. Returns its size in bytes. Raises BadInput."""
     _refuse_other_folder(folder)
+    require_writable_directory(folder)
     own = {} if course is None else course_files(course)
     program("npm")
     cache = cache_folder() / "browser"
