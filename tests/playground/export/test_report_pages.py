@@ -13,7 +13,7 @@ from helpers.measured import SECOND, script
 from playground.cli.main import _main
 from playground.cluster.digest import Digest
 from playground.cluster.session import replay
-from playground.debugger.saved_runs.saving import origin_of
+from playground.debugger.saved_runs.saving import origin_of, script_of, with_script
 from playground.debugger.sharing.sharing import as_line, read_line
 from playground.debugger.why.diagram import as_svg
 from playground.export import trace
@@ -110,7 +110,8 @@ def test_a_long_run_is_traced_only_around_its_moment_and_the_page_says_so(
     assert since < (4 if ending else 1) * SECOND <= until
     assert until - since < result.virtual_time / 2
     assert timeline_of(excerpt) == timeline_of(whole) != []
-    assert as_line(running.recording, origin_of(running.recording, result, whole=False)) in excerpt
+    origin = origin_of(running.recording, result, whole=False)
+    assert as_line(running.recording, with_script(origin, script_of(running), running.recording)) in excerpt
 
 
 @pytest.mark.slow
