@@ -25,7 +25,7 @@ the interventions and any planted bug reproduce the same history. Times are micr
 from __future__ import annotations
 
 import pickle
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from copy import copy
 from typing import Any
 
@@ -33,7 +33,7 @@ import msgspec
 
 from algorithms.machine import Record
 from nodes.draws import Draw
-from nodes.faults import Calm, Heal, WipeDisk
+from nodes.faults import Calm, Fault, Heal, WipeDisk
 from nodes.observation import Observer, Watch
 from nodes.random_streams import RandomStream
 from nodes.world import World
@@ -136,13 +136,15 @@ class Session:
         """Data that systems keep outside the world, under keys of their choice. Forks share it, so only add entries."""
         self.recorder: object | None = None
         """The recorder from which conditions read metrics and verdicts, if any. Get it with `full_recorder_of`."""
+        self.check_fault: Callable[[Fault], None] | None = None
+        """If set, it gets each fault of a command before that is recorded, and can reject it by raising BadInput."""
 
         if not stops_at_boot:
             self.play_head_start()
 
     def __getstate__(self) -> dict[str, Any]:
         """Omit the recorder from copies, as the world omits its observers. Also omit `kept`, which copies share."""
-        return {**vars(self), "recorder": None, "kept": {}}
+        return {**vars(self), "recorder": None, "check_fault": None, "kept": {}}
 
     def play_head_start(self) -> None:
         """Run to time 0, if the spec boots the cluster earlier than that.
@@ -317,6 +319,9 @@ class Session:
                 verb = verb_of(resolved.request)
                 raise BadInput(f'a session takes one request at a time; repeat "{verb}" for each one')
             resolved = self._with_file_data(resolved)
+        elif self.check_fault is not None:
+            for fault in faults_of(resolved):
+                self.check_fault(fault)
 
         # Record the command before performing it, so that the recording reproduces any exception that it causes.
         text = write_command(resolved)

@@ -2,7 +2,7 @@
 
 Start with `cluster`, which both get. Its streams are in `events`, its holdings and moves in `balance`, and its verdict
 and reports in `reports`. `standalone` opens one for a program. With `measure=False`, `on_demand` measures a replay
-instead, which `same_state` helps to verify.
+instead, which `same_state` helps to verify. `task_faults` rejects the faults that would miss a node's tasks.
 
 In the plugin, `trial` is one run of one test, and has no pytest hooks. `markers` turns a test's markers into a
 scenario, and `protocol` has pytest run it and shrinks a failure. `properties` gives each of Hypothesis's examples a

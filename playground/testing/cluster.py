@@ -14,7 +14,7 @@ saved and replayed.
 from __future__ import annotations
 
 from collections.abc import AsyncIterator, Awaitable, Callable, Sequence
-from contextlib import AbstractContextManager, asynccontextmanager, nullcontext, suppress
+from contextlib import AbstractContextManager, ExitStack, asynccontextmanager, nullcontext, suppress
 from contextvars import ContextVar
 from functools import cached_property, partial, wraps
 from importlib import import_module
@@ -43,6 +43,7 @@ from playground.testing.balance import Holdings, Move, holdings_of, moves_of
 from playground.testing.events import EventKind, EventSource, EventStream
 from playground.testing.on_demand import OnDemandRun
 from playground.testing.reports import HtmlReport, report_data, report_markdown, report_page, report_text
+from playground.testing.task_faults import TaskFaults
 from playground.typed_clients import (
     Caller,
     FaultBlocks,
@@ -77,6 +78,7 @@ class Cluster(TypedFaults):
         self._names: dict[str, Group] = {}
         """The names given by `let`, and `it`."""
         self._blocks = FaultBlocks(session)
+        self._task_faults = TaskFaults(session)
         self._block_use = block_use_in(session)
         self._checked = on_demand or full_recorder_of(session)
         self._event_source: EventSource | None = None
@@ -269,7 +271,8 @@ class Cluster(TypedFaults):
             await self._until_elected(command)
         elif parsed := self.session.among_nodes(line, self._names):
             await self._until_accepted(parsed)
-        done = carry_out(self.session, command, "do", self._names)
+        with self._task_faults.checking(self.host):
+            done = carry_out(self.session, command, "do", self._names)
         if done.nodes:
             self._names[IT] = done.nodes
         if is_shutting_down(self.session, done):
@@ -290,7 +293,9 @@ class Cluster(TypedFaults):
         command = parse(line, "the block", names=names_now(self.session, self._names))
         await trio.lowlevel.checkpoint()
         await self._until_elected(command)
-        with self._blocks.holding(command, self._names):
+        with ExitStack() as fault_block:
+            with self._task_faults.checking(self.host):
+                fault_block.enter_context(self._blocks.holding(command, self._names))
             yield
 
     async def _until_accepted(self, command: Command) -> None:
@@ -322,7 +327,8 @@ class Cluster(TypedFaults):
         self._blocks.share_with(script)
         while (at := script.next_at()) is not None and all(claim.held for claim in script.claims):
             await self.host.sleep(at - self.world.now)
-            self._blocks.advance(script)
+            with self._task_faults.checking(self.host):
+                self._blocks.advance(script)
         if all(claim.held for claim in script.claims):
             await self._await_responses(script)
         if wrong := [claim for claim in script.checked_claims() if not claim.held]:
@@ -375,8 +381,8 @@ class Cluster(TypedFaults):
         return await caller.outcome(caller.send(command, n=n, r=r, w=w))
 
     async def sleep(self, seconds: float) -> None:
-        """Let simulated time pass."""
-        await self.host.sleep(round(seconds * SECOND))
+        """Let simulated time pass. A task of a node measures it with that node's clock."""
+        await self.host.sleep_by_own_clock(round(seconds * SECOND))
 
     async def until(
         self, condition: str | Callable[[], bool], within: float = 10.0, what: str = "the condition"
@@ -400,7 +406,9 @@ class Cluster(TypedFaults):
         return question.answer()[0]
 
     async def spawn[*Ts](self, node: str, task: Callable[[*Ts], Awaitable[object]], *args: *Ts) -> None:
-        """Start a task on `node`. A crash of the node cancels it."""
+        """Start a task on `node`. A crash of the node cancels it. The task and its children follow the node's
+        monotonic clock, and wait while the node is paused.
+        """
         await self.host.spawn(node, self._on(node, partial(task, *args)))
 
     async def install[*Ts](self, node: str, task: Callable[[*Ts], Awaitable[object]], *args: *Ts) -> None:
@@ -413,6 +421,7 @@ class Cluster(TypedFaults):
     def _on(self, node: str, task: partial[Awaitable[object]]) -> Callable[[], Awaitable[None]]:
         if node not in self.world.names:
             raise BadInput(no_such("node", node, self.world.names, self.world.names))
+        self._task_faults.check_new_task(node)
 
         @wraps(task.func)  # Trio names a task after its function.
         async def placed() -> None:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import random
 import traceback
-from collections.abc import Awaitable, Callable, Sequence
+from collections.abc import Awaitable, Callable, Collection, Sequence
 from contextlib import AbstractContextManager, nullcontext
 from functools import partial
 
@@ -38,8 +38,9 @@ Schedule = tuple[str, ...]
 class CheckedCluster(Cluster):
     """The fixture `cluster`, which can have random faults."""
 
-    def __init__(self, session: Session) -> None:
+    def __init__(self, session: Session, random_kinds: Collection[str] = ()) -> None:
         super().__init__(session)
+        self._task_faults.random_kinds = random_kinds
         self.calmed = trio.Event()
 
     @property
@@ -76,7 +77,7 @@ class Trial:
             self.observed = RunTrace(Recording(self.scenario.spec, scenario.seed, (), 0), self._begin)
         else:
             self._begin(())
-        self.cluster = CheckedCluster(self.running.session)
+        self.cluster = CheckedCluster(self.running.session, scenario.chaos.kinds if scenario.chaos else ())
         self.schedule: Schedule = ()
         """The faults that have been injected so far."""
         self.failure: tuple[object, ...] = ()
