@@ -13,7 +13,7 @@ from pathlib import Path
 
 from playground.cluster.origin import Origin
 from playground.cluster.recording import Recording, save
-from playground.io import RECORDING, BadInput, create, read_bytes, replace, state_folder, visible
+from playground.io import RECORDING, BadInput, consent, create, read_bytes, replace, state_folder, visible
 
 LONGEST_SEED = 40
 """Characters of a seed in a file's name."""
@@ -63,6 +63,7 @@ def keep_new(folder: Path, stem: str, suffix: str, content: bytes) -> Path:
         for number in count(1):
             path = folder / f"{stem}{f'-{number}' if number > 1 else ''}{suffix}"
             if _has_content(path, content):
+                consent.note_saved(content)  # The file may come from another computer, or from a cache.
                 return path
             if not os.path.lexists(path):
                 with suppress(FileExistsError):  # Another process has just taken the name.

@@ -7,6 +7,9 @@ user gets one question for the whole file.
 Consent is remembered as digests: one of the file's text, one for each access, which covers a program's source files,
 and one for each interpreter. All of them must be known, so a changed file or program needs consent again. Each digest
 is an empty file in the state directory. It is also in the variable `APPROVED`, which worker processes inherit.
+
+The exception is a file that the playground has saved from programs that the user named. Those are the user's own, and
+are edited between two runs of the file. One digest binds that file's text to the place of each such program.
 """
 
 import os
@@ -54,6 +57,8 @@ _collected: ContextVar[list[Access] | None] = ContextVar("_collected", default=N
 _is_named = ContextVar("_is_named", default=False)
 _by_user: dict[str, None] = {}
 """The digests of the accesses that the user has named or allowed, as opposed to an environment variable."""
+_is_own: dict[str, bool] = {}
+"""By the digest of a program's place: whether this command first got it from the user, and not from a file."""
 
 # ---------------------------------------------------------------- asking
 
@@ -65,6 +70,7 @@ def require(access: Access, where: str, alternative: str = "") -> None:
     """
     if _is_named.get():
         _by_user.update(dict.fromkeys(_digests_of(access)))
+        _note_origin(access, is_own=True)
         grant([access])
     elif (accesses := _collected.get()) is not None:
         accesses.append(access)
@@ -76,13 +82,18 @@ def require(access: Access, where: str, alternative: str = "") -> None:
 
 def allow(accesses: Sequence[Access], where: str, content: str | bytes, alternative: str = "") -> None:
     """Obtain consent for all accesses of the file `where`, which has this content. Raises BadInput without consent."""
-    if open_accesses := [access for access in accesses if not _is_allowed_by_environment(access)]:
+    if not accesses:
+        return
+    file = _digest_of_content(content)
+    open_accesses = [access for access in accesses if not _is_allowed_by_environment(access)]
+    if open_accesses:
         access_digests = [digest for access in open_accesses for digest in _digests_of(access)]
-        digests = [_digest_of_content(content), *access_digests]
-        if not all(map(_is_known, digests)):
+        if not (_is_known(file) and all(_is_remembered(access, file) for access in open_accesses)):
             _ask(open_accesses, where, alternative)
-            _remember(digests)
+            _remember([file, *access_digests])
         _by_user.update(dict.fromkeys(access_digests))
+    for access in accesses:
+        _note_origin(access, is_own=_was_saved_from(access, file))
     grant(accesses)
 
 
@@ -179,7 +190,17 @@ def is_inside(path: str, directory: str | Path) -> bool:
 def note_saved(content: bytes) -> None:
     """Let a file that this command saves use the accesses that the user has allowed, without another question."""
     if _by_user:
-        _remember([_digest_of_content(content), *_by_user])
+        file = _digest_of_content(content)
+        own_programs = [_digest("saved from", file, place) for place, is_own in _is_own.items() if is_own]
+        _remember([file, *_by_user, *own_programs])
+
+
+def _note_origin(access: Access, is_own: bool) -> None:
+    """Record where a program came from. A file's program stays the file's, even if a test then names it."""
+    if access.action == "start":
+        _is_own.setdefault(_digest_of_place(access), is_own)
+        # A file in another directory does not find the sources that the arguments of an installed module name.
+        _is_own.setdefault(_digest_of_place(access._replace(sources=())), is_own)
 
 
 # ---------------------------------------------------------------- remembering
@@ -193,6 +214,22 @@ def _digest_of_content(content: str | bytes) -> str:
     """Hash a file, without the white space at its end, which editors add and remove."""
     data = content.encode(errors="backslashreplace") if isinstance(content, str) else content
     return _digest("content", sha256(data.rstrip()).hexdigest())
+
+
+def _is_remembered(access: Access, file: str) -> bool:
+    """Return whether the file with this digest may use the access, given that the file itself is known."""
+    target, *interpreters = _digests_of(access)
+    return (_is_known(target) or _was_saved_from(access, file)) and all(map(_is_known, interpreters))
+
+
+def _was_saved_from(access: Access, file: str) -> bool:
+    return access.action == "start" and _is_known(_digest("saved from", file, _digest_of_place(access)))
+
+
+def _digest_of_place(access: Access) -> str:
+    """Hash where a program is, and from where its arguments are found, but not what its files contain."""
+    program = ("script", os.path.realpath(access.sources[0])) if access.sources else ("installed", access.text)
+    return _digest("place", program, os.getcwd())
 
 
 def _digests_of(access: Access) -> Iterator[str]:

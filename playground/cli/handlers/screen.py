@@ -5,7 +5,7 @@ from collections.abc import Sequence
 
 from playground.cli.handlers.loading import load_argument
 from playground.config import OPTIONS, apply_set_options, is_hosted
-from playground.io import BadInput, brief, can_show_screen, showing_progress, tell
+from playground.io import BadInput, as_argument, brief, can_show_screen, showing_progress, tell
 from playground.model import Spec
 from playground.model.catalogue import FIRST_SYSTEMS, OWN_CODE, SIDE_BY_SIDE, system_called
 from playground.scripts.files import Scenario, built_in_scenarios, is_built_in
@@ -41,7 +41,7 @@ def show_cluster(
     loaded = load_argument(scenario, settings).with_profile(profile) if scenario else None
     if settings:
         _try(loaded, settings)
-    _needs_terminal(f"playground run {scenario or 'raft-leader-crash'}")
+    _needs_terminal(f"playground run {as_argument(scenario or 'raft-leader-crash')}{OPTIONS.get()}")
     announce()
     from tui.app import play as show
 

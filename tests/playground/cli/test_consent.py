@@ -5,6 +5,7 @@ from __future__ import annotations
 import io
 import os
 import shutil
+import subprocess
 import sys
 from pathlib import Path
 
@@ -156,6 +157,49 @@ def test_a_failure_that_was_saved_here_runs_without_a_question(monkeypatch):
     assert [playground(line) for line in lines] == [1, 1]
     monkeypatch.setenv("XDG_STATE_HOME", str(Path("elsewhere").absolute()))
     assert [playground(line) for line in lines] == [2, 2]
+
+
+@pytest.mark.slow
+def test_the_commands_for_a_failure_of_ones_own_program_work_after_each_edit(capsys, monkeypatch):
+    def edit(text):
+        Path("app.py").write_text(f"import time\ntime.sleep(0.1)\n{text}\n", encoding="utf-8")
+
+    edit("raise RuntimeError")
+    assert playground("test app.py --as programs --crashes-only --seeds 1 --jobs 1") == 1
+    assert "playground run app-failure.toml" in capsys.readouterr().out
+    edit("import beside\nraise RuntimeError")
+    assert [playground(f"{command} app-failure.toml") for command in ("run", "why")] == [1, 0]
+    edit("print('fixed')")
+    assert playground("run app-failure.toml") == 0
+
+    # The consent covers only this file with this program.
+    assert playground("run theirs.toml") == 2
+    saved = Path("app-failure.toml").read_text(encoding="utf-8")
+    Path("altered.toml").write_text(saved.replace('"app.py"', '"app.py --other"'), encoding="utf-8")
+    edit("print('edited again')")
+    assert playground("run altered.toml") == 2
+    shutil.copytree(".", "../copy")
+    monkeypatch.chdir("../copy")
+    assert playground("run app-failure.toml") == 2
+
+
+@pytest.mark.slow
+def test_the_saved_failure_of_a_simulated_test_runs_after_an_edit():
+    text = "import pytest\n@pytest.mark.simulated(seeds=1)\ndef test_it():\n    assert {}\n"
+    Path("test_mine.py").write_text(text.format(False), encoding="utf-8")
+    command = [sys.executable, "-m", "pytest", "test_mine.py", "--chaos-reports", "found"]
+    assert subprocess.run(command, capture_output=True, check=False).returncode == 1
+    (saved,) = Path("found").glob("*.toml")
+    Path("test_mine.py").write_text(text.format(True), encoding="utf-8")
+    assert playground(f"run {saved.as_posix()}") == 0
+
+
+@pytest.mark.slow
+def test_a_saved_run_of_a_program_that_was_only_allowed_needs_consent_after_an_edit():
+    assert questions(lambda: playground("run theirs.toml --save run.json")) == 1
+    assert playground("replay run.json") == 0
+    Path("beside.py").write_text("# edited\n", encoding="utf-8")
+    assert questions(lambda: playground("replay run.json")) == 1
 
 
 def test_the_api_follows_the_rule():
