@@ -144,10 +144,12 @@ use_option = click.option(
 
 
 def noting_settings(context: click.Context, option: click.Parameter, settings: tuple[str, ...]) -> tuple[str, ...]:
-    """Handle `--set` or `--compare`. A program that it names needs no consent."""
+    """Handle `--set` or `--compare`. A program that it names needs no consent, and its secrets are withheld."""
     if settings:
+        from playground.io import withheld_setting
         from playground.io.consent import note_typed_settings
 
+        settings = tuple(map(withheld_setting, settings))
         note_typed_settings(settings)
     return settings
 

@@ -72,7 +72,9 @@ from playground.io import (
     say_json,
     tell,
     visible,
+    withholding,
     without_collector,
+    without_withheld,
 )
 
 _INVALID_INPUT = 2
@@ -673,7 +675,7 @@ def main() -> None:
 def _main(arguments: list[str]) -> int:
     """Run a command line and return its exit code, even if reporting an error fails or is interrupted."""
     try:
-        with outlets():  # This wraps the standard streams. A full disk raises OSError.
+        with withholding(), outlets():  # The latter wraps the standard streams. A full disk raises OSError.
             return _run(arguments)
     except KeyboardInterrupt:  # Ctrl-C can also arrive while `_run` is formatting an error.
         return EXIT_INTERRUPTED
@@ -746,7 +748,7 @@ def _report_bug(error: Exception, arguments: list[str]) -> int:
 
         tell(how_to_repeat(error))
 
-    command = f"playground {as_command(arguments)}"
+    command = f"playground {as_command([*map(without_withheld, arguments)])}"
     if sys.platform == "win32":  # Windows shells have no `NAME=value command` syntax.
         tell(f"to reproduce it with a traceback, set the environment variable {DEBUG} to 1: {command}")
     else:

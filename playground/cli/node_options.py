@@ -7,7 +7,7 @@ from typing import Any
 
 import click
 
-from playground.io import BadInput, brief
+from playground.io import BadInput, brief, withheld_line
 
 NODE_SECTION = {"Your own servers": "--node --with --real-time --lockstep --sandbox"}
 """The help section for `node_options`."""
@@ -63,7 +63,7 @@ def node_options(command: Callable[..., Any]) -> Callable[..., Any]:
             raise BadInput('specify your program with --node, as in --node "python3 my_node.py"')
         if node is not None and node.isdecimal():
             raise BadInput(_number_for_a_program(node))
-        before = OPTIONS.set(NodeOptions(node or "", lockstep, ",".join(varied), real_time))
+        before = OPTIONS.set(NodeOptions(withheld_line(node or ""), lockstep, ",".join(varied), real_time))
         try:
             with sandboxed() if sandbox else nullcontext():
                 return command(*arguments, **others)

@@ -3,6 +3,7 @@
 Start with `errors`, which separates bad input from a bug. A file that a user names is read through `input_file` and
 written through `output_file`. `ranges` bounds the numbers in it, and `escaping` makes its texts safe to print.
 `deadline` ends work for which a command has no more time, and `progress` shows on a terminal how far it has come.
+`masking` keeps secrets out of all output.
 
 This is the lowest layer, and it knows nothing about clusters.
 """
@@ -99,6 +100,21 @@ lazy from .long_computations import (
     without_long_computations,
 )
 lazy from .markers import Format
+lazy from .masking import (
+    SECRET_NAME,
+    SHELL_WORD,
+    SHORTEST_MASKED,
+    WRAPPERS,
+    Mask,
+    as_word,
+    referenced_name,
+    required_value,
+    withheld_assignment,
+    withheld_line,
+    withheld_setting,
+    withholding,
+    without_withheld,
+)
 lazy from .memory import memory_of, peak_memory, physical_memory
 lazy from .notices import inform, warn
 lazy from .output_file import PRIVATE, Output, create, outputs, prints_report, replace, require_writable_directory

@@ -11,7 +11,7 @@ from contextlib import suppress
 from typing import IO
 
 from playground.checks import CheckResult
-from playground.io import BadInput, as_command, brief
+from playground.io import BadInput, as_command, brief, withheld_assignment
 
 GRACE = 5.0
 """Seconds between asking a program to end and killing it."""
@@ -36,7 +36,7 @@ class Program:
     def __init__(
         self, command: Sequence[str], variables: Mapping[str, str], output: int | None, is_hidden: bool
     ) -> None:
-        self.text = brief(as_command(command))
+        self.text = brief(as_command([*map(withheld_assignment, command)]))
         self._kept: IO[bytes] | None = tempfile.TemporaryFile() if is_hidden else None  # noqa: SIM115
         self._was_stopped = False
         # In a group of its own, its children can be ended with it. But only our group can read from our terminal.

@@ -41,12 +41,21 @@ from playground.io import (
     tell,
     visible,
     with_deadline,
+    withheld_assignment,
+    withheld_line,
     without_long_computations,
     without_real_io,
 )
 from playground.report import Suite, as_junit_xml
 from playground.text import Report
-from playground.usercode.hosts.program import AT_LEAST_ONCE, masked, masked_data, names_of, replay_reminder, with_values
+from playground.usercode.hosts.program import (
+    AT_LEAST_ONCE,
+    masked,
+    masked_data,
+    replay_reminder,
+    with_values,
+    without_values,
+)
 from playground.usercode.testing import (
     EFFORT_OPTIONS,
     IN_WORDS,
@@ -63,6 +72,7 @@ from playground.usercode.testing import (
     SlowDryRun,
     flags_of,
     is_a_failure_file,
+    is_command,
     is_only_slow,
     kind_of,
     limits_of,
@@ -100,6 +110,7 @@ def test_code(
     same form. Raises BadInput if the options or the code cannot be used.
     """
     options = _reclaim_code_from_pdb(options)
+    options, given = _withhold_secrets(options, given, as_typed)
     options, failure_file = _split_off_failure_file(options, given)
     retrial = None
     if failure_file:
@@ -107,9 +118,7 @@ def test_code(
         options = retrial.recipe.completing(options)  # Add the options that were saved with the failure.
 
     kind = _validate_options(options, given)
-    options = replace(options, env=with_values(options.env))
-    if options.env:  # The commands in the report end up in files and logs.
-        given = given | as_typed({"env": names_of(options.env)})
+    with_values(options.env)  # Reject a missing variable before anything runs.
     files = _output_files(options, failure_file)  # Reject unusable paths before spending time on the test.
     limits = _choose_limits(options, kind, given, failure_file)
     started_at = monotonic()
@@ -151,8 +160,8 @@ def test_code(
         retry_command = ""
 
     result_rows = list(report.result_rows(examination, options, saved_paths, search_command, retry_command))
-    if failures and options.env:
-        result_rows.append(Row(replay_reminder(options.env)))
+    if failures and failures[0].needed_variables:
+        result_rows.append(Row(replay_reminder(failures[0].needed_variables)))
     _print_rows(result_rows, console)
     build_json = partial(report.facts, examination, saved_paths)
     build_suite = partial(report.suite, examination, retrial_rows + result_rows, command)
@@ -263,6 +272,23 @@ def _reclaim_code_from_pdb(options: Options) -> Options:
     if options.pdb and os.path.isfile(options.pdb.split()[0]):
         return replace(options, pdb="", programs=(options.pdb, *options.programs))
     return options
+
+
+def _withhold_secrets(
+    options: Options, given: Typed, as_typed: Callable[[dict[str, Any]], Typed]
+) -> tuple[Options, Typed]:
+    """Take the secrets out of the options, because the commands in the report end up in files and logs."""
+    env = tuple(map(withheld_assignment, options.env))
+    lines = {
+        "programs": tuple(map(withheld_line, options.programs)),
+        "servers": tuple(map(withheld_line, options.servers)),
+        "client": withheld_line(options.client),
+        "writes": tuple(withheld_line(line) if is_command(line) else line for line in options.writes),
+    }
+    shown = {name: value for name, value in lines.items() if name != "programs" and value != getattr(options, name)}
+    if env:
+        shown["env"] = without_values(env)
+    return replace(options, env=env, **lines), given | as_typed(shown)
 
 
 def _validate_options(options: Options, given: Typed) -> Kind:

@@ -62,6 +62,7 @@ from playground.io import (
     state_folder,
     visible,
     visible_lines,
+    without_withheld,
     writer_of,
 )
 from playground.language import write_step
@@ -463,15 +464,20 @@ def read_file(source: str, path: str, settings: Sequence[str] = ()) -> Scenario:
         return _read_kafka_output(source, path)
 
     with consent.reading(visible(path), source):
-        if is_script(source, path):
-            scenario = _read_script_file(source, path, settings)
-        else:
-            scenario = read_scenario(source, visible(Path(path).stem), visible(path))
+        scenario = _read_script_or_toml(source, path, settings)
+        if (public_source := without_withheld(source)) != source:  # Reports and recordings can include the text.
+            scenario = _read_script_or_toml(public_source, path, settings)
         if BUDGET.get() is None:  # A link may read no files, with or without consent.
             step_commands = (command for line in scenario.lines for command in commands_in(line.step))
             directory = Path(path).parent if os.path.isfile(path) else None
             require_files(step_commands, visible(path), directory)
     return scenario
+
+
+def _read_script_or_toml(source: str, path: str, settings: Sequence[str]) -> Scenario:
+    if is_script(source, path):
+        return _read_script_file(source, path, settings)
+    return read_scenario(source, visible(Path(path).stem), visible(path))
 
 
 def _read_kafka_output(source: str, path: str) -> Scenario:

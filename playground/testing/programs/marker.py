@@ -15,7 +15,7 @@ from urllib.parse import quote
 import pytest
 
 from playground.cluster import keep_new
-from playground.io import BadInput, as_argument, nearest, state_folder
+from playground.io import BadInput, as_argument, nearest, state_folder, withheld_line, withholding
 from playground.nemesis import PROFILES
 from playground.testing.programs import function
 from playground.usercode.hosts.program import masked, replay_reminder
@@ -40,6 +40,7 @@ TMP_PATH = "/tmp/simulated-test"
 """`tmp_path` on the node's own disk. pytest's folder has a new name each time, and a run must not depend on that."""
 
 
+@withholding()
 def call_as_program(item: pytest.Function, marker: pytest.Mark) -> None:
     """Run the test under each seed, and fail with the report on the first that breaks it."""
     option = item.config.option
@@ -59,8 +60,8 @@ def call_as_program(item: pytest.Function, marker: pytest.Mark) -> None:
         rows = (*failure_rows(examination, failure), *file_rows(examination, failure, path))
         again = f"pytest {as_argument(item.config.cwd_relative_nodeid(item.nodeid))} --chaos-seed {failure.seed}"
         lines = [row.text for row in rows]
-        if options.env and path:
-            lines.append(replay_reminder(options.env))
+        if failure.needed_variables and path:
+            lines.append(replay_reminder(failure.needed_variables))
         text = masked("\n".join((*lines, f"Its seed:   {again}")), options.env)  # It may go into a JUnit report.
         pytest.fail(text.replace(f"{function.__name__} has failed", f"{item.originalname} has failed"), pytrace=False)
     decision = examination.decision
@@ -95,10 +96,10 @@ def _options(item: pytest.Function, marker: pytest.Mark) -> Options:
     for key in {"server", "scenario"} & {*given}:
         given[key] = _beside(item.path, given[key], is_line=key == "server")
     if "server" in given:
-        given["servers"] = (given.pop("server"),)
+        given["servers"] = (withheld_line(given.pop("server")),)
     name = ".".join((*([item.cls.__qualname__] if item.cls else []), item.originalname))
     test = shlex.join(("-m", function.__name__, _shown(item.path), item.module.__name__, name, _arguments(item)))
-    programs = (test, *(_beside(item.path, program) for program in marker.args))
+    programs = (test, *(withheld_line(_beside(item.path, program)) for program in marker.args))
     return Options(programs=programs, test_file=str(item.path), profile=_profile(marker.kwargs.get("profile")), **given)
 
 

@@ -31,7 +31,7 @@ lazy from .memory import Memory
 lazy from .options import EFFORT_OPTIONS, REPORT_OPTIONS, Limits, Options, limits_of
 lazy from .preparation import Experiment, prepare, prepare_scenario
 lazy from .programs.command_lines import stem_of
-lazy from .programs.setup import PROMISES, setup_of
+lazy from .programs.setup import PROMISES, is_command, setup_of
 lazy from .recipe import flags_of, is_a_failure_file, recipe_in, version_of
 lazy from .retrial import Retrial
 lazy from .run_report import Row

@@ -13,8 +13,9 @@ from playground.cluster import Origin, PackedLines, Recording, save
 from playground.debugger.saved_runs import origin_of
 from playground.debugger.sharing import as_scenario, tidied
 from playground.experiments import Counterexample, save_with_story
+from playground.io import Mask
 from playground.usercode.hosts.maelstrom import Schedule
-from playground.usercode.hosts.program import ServerSettings, masked, masked_data, names_of
+from playground.usercode.hosts.program import ServerSettings, masked, masked_data, needed_variables, without_values
 from playground.usercode.testing.plan import Circumstance
 from playground.usercode.testing.recipe import Recipe
 from playground.usercode.testing.severity import has_crash, is_outage
@@ -67,7 +68,7 @@ class Failure(NamedTuple):
             before_settling=smallest.run,
             settle=smallest.expect.settle,
             circumstances=_circumstances(smallest.run, bool(smallest.restarted), bool(smallest.faults_before_it)),
-            description=textwrap.fill(masked(description, _env_of(smallest.run)), 116),
+            description=textwrap.fill(masked(Mask()(description), _env_of(smallest.run)), 116),
             trace=found,
             recipe=Recipe(
                 check=check.name,
@@ -119,6 +120,13 @@ class Failure(NamedTuple):
     def _result(self) -> CheckResult | None:
         return self.trace.result if isinstance(self.trace, Counterexample) else self.trace.smallest.check
 
+    @property
+    def needed_variables(self) -> list[str]:
+        """The environment variables that must be set to run its file, which does not have their values."""
+        services = _without_env_values(self.recording).spec.services
+        of_programs = (service for service in services if isinstance(service.settings, ServerSettings))
+        return [name for service in of_programs for name in needed_variables(service)]
+
     def suffix_for(self, path: str) -> str:
         """The format of a file: `.toml` for a scenario, `.json` for a recording. Only that can keep numbered steps."""
         usual = ".json" if self.seed is None else ".toml"
@@ -155,7 +163,7 @@ def _without_env_values(run: Recording) -> Recording:
     for service in run.spec.services:
         settings = service.settings
         if isinstance(settings, ServerSettings):
-            settings = replace(settings, env=names_of(settings.env))
+            settings = replace(settings, env=without_values(settings.env))
         services.append(replace(service, settings=settings))
     return replace(run, spec=replace(run.spec, services=tuple(services)))
 

@@ -9,7 +9,7 @@ from algorithms.units import SECOND
 from playground.checks import Decision, Evidence, Remark, decide
 from playground.experiments import Counterexample, can_search
 from playground.experiments.sweeps import span
-from playground.io import OVER_LIMIT, TooManyMessages, as_argument, visible
+from playground.io import OVER_LIMIT, Mask, TooManyMessages, as_argument, visible
 from playground.model.catalogue import PROGRAM
 from playground.report import Case, Suite
 from playground.serve import remedy_for
@@ -105,9 +105,11 @@ def failure_rows(examination: Examination, failure: Failure, unfolded: bool = Fa
     if isinstance(trace, Counterexample):
         yield from _step_rows(examination, trace, questions, unfolded, failure.is_survived)
     else:
-        yield from run_rows(trace.first, trace.smallest, questions)
+        rows = [*run_rows(trace.first, trace.smallest, questions)]
         if not experiment.is_of_programs:
-            yield from timeline_rows(trace.smallest)
+            rows += timeline_rows(trace.smallest)
+        mask = Mask()  # The trace quotes requests, which may contain a secret.
+        yield from (row._replace(text=mask(row.text)) for row in rows)
     if not experiment.is_of_programs:
         yield from _remark_rows(examination.evidence)
 

@@ -32,7 +32,7 @@ from nodes.observation import Turn
 from nodes.world import World
 from playground.checks import Compound, HistoryRecorder, Key
 from playground.config import OPTIONS, with_node
-from playground.io import BadInput, as_argument, consent
+from playground.io import BadInput, Table, as_argument, consent, withheld_line
 from playground.language import no_such
 from playground.model import Ask, Chapter, PluginRequest, Sort, names_in, nodes_of, verb_of
 from playground.system_api import (
@@ -160,6 +160,12 @@ def _admit_code(code: str, spec: Spec) -> None:
 
 class MaelstromCode(UserCode):
     """How the playground finds, connects and records the user's code."""
+
+    def locate(self, table: Table, settings: Record, nodes: tuple[str, ...]) -> Record:
+        """Withhold the secrets in the node's command. Its paths are relative to the working directory."""
+        if isinstance(settings, MaelstromSettings):
+            return replace(settings, node=withheld_line(settings.node))
+        return settings
 
     def files(self, service: ServiceSpec) -> list[Path]:
         """Return the files named in the node's command, and the modules that they import from their directories."""

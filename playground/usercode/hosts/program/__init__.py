@@ -34,7 +34,7 @@ lazy from .checks.variables import CUT_SHORT, Steps
 lazy from .cluster import addresses, situated
 lazy from .complaints import DEAD_LETTER_TOPIC, alarming_names, complaint_in
 lazy from .disk import JOURNAL, Journal
-lazy from .env import masked, masked_data, names_of, replay_reminder, with_values
+lazy from .env import masked, masked_data, replay_reminder, with_values, without_values
 lazy from .failures import TESTED_TRIO, exception_of, first_of, is_own_import_mistake, sentence, which_exception
 lazy from .flood import ONE_WAY, SURPLUS
 lazy from .keyboard import KEY, VALUE
@@ -45,7 +45,7 @@ lazy from .payloads import in_words
 lazy from .pitfalls import separate_disks, torn_files
 lazy from .process import Process, Refused, telling_caught, traced
 lazy from .real_ports import how_to_serve
-lazy from .settings import ClientSettings, ServerSettings, compiled, scripts
+lazy from .settings import ClientSettings, ServerSettings, compiled, needed_variables, scripts
 lazy from .speech import SAYINGS
 lazy from .start_line import CURL, StartLine, parse_start_line
 lazy from .state import ProgramState

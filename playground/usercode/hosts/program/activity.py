@@ -4,6 +4,7 @@ import re
 from collections import Counter
 
 from playground.checks import Remark
+from playground.io import Mask
 from playground.usercode.hosts.program.calls import (
     ERROR,
     NOTHING,
@@ -124,6 +125,7 @@ class Claims:
     def __init__(self, pattern: str, is_guessed: bool = False) -> None:
         self._is_guessed = is_guessed
         self._pattern = re.compile(pattern) if pattern else None
+        self._mask = Mask()
         self._next = ""
         """The term for which it has last stood."""
         self.made: dict[tuple[str, str], str] = {}
@@ -136,9 +138,12 @@ class Claims:
 
     def read(self, line: str, level: str = "") -> None:
         """A warning counts, since an election follows a failure. So words of failure elsewhere in the line do too."""
-        if self._pattern is None or (match := self._pattern.search(line)) is None:
+        if self._pattern is None:
             return
-        if self._is_guessed and (level == ERROR or DENIED.search(line[: match.start()])):
+        match = self._pattern.search(self._mask.for_matching(self._pattern, line))
+        if match is None:
+            return
+        if self._is_guessed and (level == ERROR or DENIED.search(match.string[: match.start()])):
             return
         named = match.groupdict()
         if named.get(NEXT):

@@ -18,6 +18,9 @@ from algorithms.machine import Record
 STDOUT = "program.stdout"
 STDERR = "program.stderr"
 
+LONGEST_LINE = 2_000
+"""Characters. The rest of a line of output is dropped."""
+
 # The levels of `Print`.
 INFO = "info"
 WARNING = "warning"

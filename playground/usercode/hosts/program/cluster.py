@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 from ipaddress import IPv4Address
 from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
 
-from playground.io import Table, brief
+from playground.io import Table, brief, referenced_name
 from playground.io.fresh.commands import command_called
 from playground.io.fresh.libraries import HARMLESS, libraries_of, with_later_imports
 from playground.model import ClientSpec
@@ -118,7 +118,7 @@ def situated(launch: Launch, service: ServiceSpec, spec: Spec, seed: str) -> Lau
     assert isinstance(settings, ServerSettings), "These are the system's settings."
     aliases = {name: spec.nodes[0] for own, adapter in ports.values() for name in (own, adapter.protocol)}
     return launch._replace(
-        variables=(*_variables(launch.node, spec, ports), *with_values((*settings.env, *launch.variables))),
+        variables=(*_variables(launch.node, spec, ports), *_given_variables(launch, settings, spec)),
         service=service.name,
         seed=seed,
         addresses=addresses(spec.nodes, spec.clients),
@@ -170,6 +170,18 @@ def _variables(node: str, spec: Spec, ports: dict[int, tuple[str, Adapter]]) -> 
         found = adapter.environment(hosts) | found
         found[f"PLAYGROUND_{service.upper()}_HOSTS"] = ",".join(hosts)
     return [f"{name}={value}" for name, value in found.items()]
+
+
+def _given_variables(launch: Launch, settings: ServerSettings, spec: Spec) -> Iterator[str]:
+    """Yield the user's variables with their values. A withheld value has yet to have its placeholders filled in."""
+    entries = (*settings.env, *launch.variables)
+    for entry, assignment in zip(entries, with_values(entries), strict=True):
+        yield for_node(assignment, launch.node, spec.nodes) if referenced_name(entry) else assignment
+
+
+def for_node(word: str, node: str, nodes: tuple[str, ...]) -> str:
+    """Fill in the placeholders of a word of a command line."""
+    return word.replace("{node}", node).replace("{nodes}", ",".join(nodes))
 
 
 def _libraries(service: ServiceSpec) -> tuple[str, ...]:

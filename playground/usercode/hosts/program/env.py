@@ -1,47 +1,45 @@
 """The entries of a program's `env`, which are `NAME=VALUE`, or a `NAME` whose value comes from the environment.
 
-A value from `playground test --env` may be a secret, so the files and commands of a failure have only its name.
+Any value from `playground test --env` may be a secret, whatever its name, so the files and commands of a failure have
+only the name. `playground.io.masking` handles the values that are known to be secrets.
 """
 
-import os
 import re
 from collections.abc import Iterable, Sequence
 from typing import Any
 
-from playground.io import BadInput, as_argument, visible
+from playground.io import SECRET_NAME, SHORTEST_MASKED, as_word, referenced_name, required_value, visible
 from playground.text import join_with_and
-
-SHORTEST_MASKED = 8
-"""Characters. A shorter value, such as `1` or `billing`, is rarely a secret, and often occurs in unrelated text."""
-SECRET_NAME = re.compile(
-    r"(PASSWORD|PASSWD|SECRET|TOKEN|(API|SECRET|ACCESS)_?KEY|(\b|_)(PASS|PWD|PIN))$", re.IGNORECASE
-)
-"""The variables whose values are masked however short they are."""
 
 
 def with_values(entries: Iterable[str]) -> tuple[str, ...]:
-    """Return each entry as `NAME=VALUE`. Raises BadInput if the environment does not have a value that is needed."""
-    completed = []
+    """Return each entry as `NAME=VALUE`. Raises BadInput if the environment does not have a value that is needed.
+
+    A reference to an earlier entry stays, because the program's runtime expands it.
+    """
+    completed: list[str] = []
     for entry in entries:
-        if "=" in entry:
-            completed.append(entry)
-        elif entry in os.environ:
-            completed.append(f"{entry}={os.environ[entry]}")
+        name, equals, _ = entry.partition("=")
+        reference = referenced_name(entry)
+        if not equals:
+            completed.append(f"{name}={required_value(name)}")
+        elif reference and not any(earlier.startswith(f"{reference}=") for earlier in completed):
+            completed.append(f"{name}={required_value(reference)}")
         else:
-            name = visible(as_argument(entry))
-            raise BadInput(f"the programs need the environment variable {name}, which is not set; set it and try again")
+            completed.append(entry)
     return tuple(completed)
 
 
-def names_of(entries: Iterable[str]) -> tuple[str, ...]:
-    """Return the entries without their values."""
-    return tuple(dict.fromkeys(entry.partition("=")[0] for entry in entries))
+def without_values(entries: Iterable[str]) -> tuple[str, ...]:
+    """Return each entry as its name alone, unless it refers to a secret of another name."""
+    by_name = {entry.partition("=")[0]: entry for entry in entries}
+    return tuple(name if referenced_name(entry) in ("", name) else entry for name, entry in by_name.items())
 
 
-def replay_reminder(entries: Iterable[str]) -> str:
+def replay_reminder(names: Iterable[str]) -> str:
     """Return the sentence that follows the commands for a saved failure."""
-    names = visible(join_with_and(names_of(entries)))
-    return f"Set {names} in your environment before you run these commands; values are not saved."
+    listed = visible(join_with_and([*names]))
+    return f"Set {listed} in your environment before you run these commands; values are not saved."
 
 
 def masked(text: str, entries: Iterable[str]) -> str:
@@ -51,8 +49,7 @@ def masked(text: str, entries: Iterable[str]) -> str:
         if len(value) >= SHORTEST_MASKED:
             text = text.replace(value, f"${name}")
         elif value and value != text and SECRET_NAME.search(name):  # A whole text may be a field: the verdict "pass".
-            as_word = rf"(?<![\w./$-]){re.escape(value)}(?![\w/-]|\.\w)"  # It is not part of a path or a number.
-            text = f"${name}".join(re.split(as_word, text))
+            text = f"${name}".join(re.split(as_word(value), text))
     return text
 
 

@@ -9,6 +9,7 @@ from contextlib import suppress
 import msgspec
 
 from algorithms.machine import counted
+from playground.io import Mask
 
 HTTP = re.compile(rb"(?:([A-Z]+ \S+) HTTP/1\.[01]|HTTP/1\.[01] ([^\r]*))\r\n(?:[^\r]+\r\n)*\r\n")
 PICKLE = re.compile(rb"\x80[\x02-\x05]")
@@ -24,6 +25,10 @@ LONGEST_HEADER = 10
 
 def in_words(data: bytes, protobufs: Mapping[bytes, str]) -> str:
     """Empty for a message that only keeps a connection going. `protobufs` has the sender's messages as text."""
+    return Mask()(_as_text(data, protobufs))
+
+
+def _as_text(data: bytes, protobufs: Mapping[bytes, str]) -> str:
     if calls := list(_grpc_frames(data, protobufs)):
         return "; ".join(filter(None, calls))
     if head := HTTP.match(data):

@@ -19,6 +19,7 @@ from playground.io import (
     LONG_COMPUTATIONS,
     BadInput,
     EndlessTurn,
+    Mask,
     TooMuchMemory,
     TooMuchOutput,
     are_allowed,
@@ -35,15 +36,21 @@ from playground.io import (
 from playground.model.catalogue import BUILT_IN
 from playground.usercode.hosts.program.calls import (
     EPOCH,
+    LONGEST_LINE,
+    Call,
+    Caught,
     Debug,
     Drain,
     Drained,
     Exit,
     Files,
     Launch,
+    Print,
     Prompt,
     Question,
+    Raised,
     Refuse,
+    Reply,
     Result,
     Typed,
     Waiting,
@@ -114,6 +121,7 @@ class Process:
         self._child: fresh.Child | None = None
         self._is_debugged = False
         self._flood = Flood()
+        self._mask = Mask()
         self._time = ComputeTime(launch)
         self.has_computed_for_long = False
         """Whether an answer has needed more than `compute_limit`."""
@@ -128,7 +136,18 @@ class Process:
         began = monotonic()
         while (result := self._attempt(question, began)) is None:
             del self._questions[asked:]
+        for call in result[1]:
+            self._mask_secrets(call)
         return result
+
+    def _mask_secrets(self, call: Call) -> None:
+        """Mask the text of a call. The bytes that the program sends and stores must stay as they are."""
+        if type(call) is Print:
+            call.line = self._mask(call.line) if len(call.line) < LONGEST_LINE else self._mask.of_truncated(call.line)
+        elif isinstance(call, Exit | Raised | Caught):
+            call.failure = self._mask(call.failure)
+        elif type(call) is Reply and call.outcome != "Ok":
+            call.value = self._mask(str(call.value))
 
     def _attempt(self, question: Question, began: float) -> Result | None:
         """None if the process has run out of time, and a new one is to get more. `began` is the first attempt's."""
@@ -200,8 +219,9 @@ class Process:
         remedy = f"; {why.remedy}" if why.remedy else ""
         if why.remedy == ALTERNATIVE and (how := _how_to_serve(self._launch, why.library)):
             remedy = f"; to test it in real time, {how}"
-        refused = Refused(f"{script_of(self._launch.arguments)} on {self._launch.node} {why.reason}{remedy}")
-        refused.reason = why.reason
+        reason = self._mask(why.reason)
+        refused = Refused(f"{script_of(self._launch.arguments)} on {self._launch.node} {reason}{remedy}")
+        refused.reason = reason
         return refused
 
     def start(self, launch: Launch) -> fresh.Child:

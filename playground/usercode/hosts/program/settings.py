@@ -30,9 +30,12 @@ from playground.io import (
     own_sources,
     read_bytes,
     read_text,
+    referenced_name,
     use_environment,
     visible,
     warn,
+    withheld_assignment,
+    withheld_line,
 )
 from playground.io.fresh.commands import command_called
 from playground.usercode.hosts.program.calls import COMPUTE_LIMIT
@@ -147,6 +150,7 @@ def locate(table: Table, settings: Record, nodes: tuple[str, ...]) -> Record:
             raise table.wrong(
                 "env", f'each "env" entry must be a name and its value, like "GROUP=billing", not "{brief(each)}"'
             )
+    settings = replace(settings, env=tuple(map(withheld_assignment, settings.env)))
     beside = Path(table.where).parent / settings.path
     path = beside.as_posix() if table.source and beside.is_dir() else settings.path
     if isinstance(settings, ServerSettings):
@@ -172,6 +176,7 @@ def _located(table: Table, key: str, line: str, path: str) -> str:
     """Return the line with the paths of its files, and require consent for it. `path` is where `-m` looks first."""
     if not line.strip():
         return ""
+    line = withheld_line(line)
     if ONLY_READING.get():
         return line
     if IN_BROWSER:
@@ -304,6 +309,16 @@ def _lines(service: ServiceSpec) -> Iterator[tuple[str, str]]:
 def programs(service: ServiceSpec) -> list[str]:
     """The command lines of the service's servers and clients."""
     return [line.strip() for line, _ in _lines(service) if line.strip()]
+
+
+def needed_variables(service: ServiceSpec) -> list[str]:
+    """List the variables that the service's programs take from the user's environment by name."""
+    entries = [variable for line in programs(service) for variable in parse_start_line(line).variables]
+    for settings in (service.settings, service.client, *(client.settings for client in service.special)):
+        assert isinstance(settings, ServerSettings | ClientSettings), "These are the system's settings."
+        entries += settings.env
+    names = (referenced_name(entry) if "=" in entry else entry for entry in entries)
+    return [*dict.fromkeys(filter(None, names))]
 
 
 def is_module_or_command(word: str) -> bool:

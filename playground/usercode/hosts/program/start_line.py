@@ -5,14 +5,11 @@ import re
 import shlex
 from typing import NamedTuple
 
-from playground.io import split_interpreter
+from playground.io import SHELL_WORD, WRAPPERS, split_interpreter
 
 CURL = "curl"
-WORD = re.compile(r"""(?:'[^']*'|"(?:\\.|[^"\\])*"|\\.|[^ \t\r\n'"\\])+""", re.DOTALL)
-"""It keeps its quotes, because `'<'` is an argument and `<` is not."""
 VARIABLE = re.compile(r"[A-Za-z_]\w*=")
 REDIRECTION = re.compile(r"(<|[12&]?>>?)([^<>=]*)")
-WRAPPERS = ("env", "nohup", "exec")
 QUOTE_IT = "to pass a word such as > to the program, write it as '>'"
 
 
@@ -47,7 +44,7 @@ def parse_start_line(line: str) -> StartLine:
     variables = list[str]()
     ignored = list[str]()
     typed = ""
-    tokens = zip(WORD.findall(line), shlex.split(line), strict=True)
+    tokens = zip(SHELL_WORD.findall(line), shlex.split(line), strict=True)  # `'<'` is an argument, and `<` is not.
     for quoted, word in tokens:
         if redirection := REDIRECTION.fullmatch(quoted):
             if not (path := word.removeprefix(redirection[1]) or next(tokens, ("", ""))[1]):

@@ -31,7 +31,7 @@ from playground.usercode.hosts.program import checks
 from playground.usercode.hosts.program.calls import Launch
 from playground.usercode.hosts.program.checks.checker import ProgramWatcher, PromiseChecker, checker_of
 from playground.usercode.hosts.program.checks.settling import PromiseSettling
-from playground.usercode.hosts.program.cluster import complete, situated
+from playground.usercode.hosts.program.cluster import complete, for_node, situated
 from playground.usercode.hosts.program.machine import ProgramMachine
 from playground.usercode.hosts.program.no_crash import NO_CRASH, NoCrash, Settling
 from playground.usercode.hosts.program.packets import PACKETS
@@ -62,7 +62,7 @@ MOST_CRASHES = 3
 
 def _launch(name: str, nodes: tuple[str, ...], line: StartLine) -> Launch:
     def filled(words: tuple[str, ...]) -> tuple[str, ...]:
-        return tuple(word.replace("{node}", name).replace("{nodes}", ",".join(nodes)) for word in words)
+        return tuple(for_node(word, name, nodes) for word in words)
 
     return Launch(name, filled(line.words), variables=filled(line.variables), input=input_of(line))
 

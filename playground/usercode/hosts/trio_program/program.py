@@ -13,7 +13,7 @@ from msgspec.structs import astuple
 
 from algorithms import kv
 from algorithms.machine import Answer, Effect, Failed, Note, Ok, Record, Saved, Unknown
-from playground.io import brief
+from playground.io import Mask, brief
 from playground.usercode.hosts.program import FUNCTIONS, Interface, compiled, first_of, sentence
 from playground.usercode.hosts.trio_program.folder import FOLDER, Folder
 from playground.usercode.hosts.trio_program.process import Killed, Process
@@ -38,6 +38,7 @@ class Program:
             arguments = [argument.replace(FOLDER, str(self._folder.path)) for argument in arguments]
         self._surroundings = Surroundings(self.process, arguments, seed)
         self._answers: list[Answer] = []
+        self._mask = Mask()
 
     def ask(self, request_id: int, command: Record) -> None:
         """Have a request carried out when the program continues."""
@@ -59,7 +60,7 @@ class Program:
         answers = self._answers
         self._answers = []
         writes = self._folder.changes() if self._folder is not None else ()
-        return [*writes, *(Note(brief(line, LONGEST_LINE)) for line in lines), *answers]
+        return [*writes, *(Note(brief(self._mask(line), LONGEST_LINE)) for line in lines), *answers]
 
     def kill(self) -> None:
         """End it. Nothing that it does while it is cancelled reaches the network or the disk."""
@@ -83,7 +84,7 @@ class Program:
             if not isinstance(first, SystemExit) or first.code:
                 for frame in traceback.extract_tb(first.__traceback__)[1:][-FRAMES:]:
                     print(f"{'/'.join(Path(frame.filename).parts[-2:])}, line {frame.lineno}: {frame.line}")
-                self.failure = f"{sentence(first)}{self._place(traceback.walk_tb(first.__traceback__))}"
+                self.failure = f"{self._mask(sentence(first))}{self._place(traceback.walk_tb(first.__traceback__))}"
 
     def _place(self, frames: Iterable[tuple[FrameType, int]]) -> str:
         """The last of the frames that is in the program's own code."""

@@ -7,6 +7,7 @@ from typing import Any, NamedTuple
 
 from algorithms.maelstrom.protocol import STATUS, encode
 from playground.checks import Remark
+from playground.io import Mask
 from playground.usercode.hosts.variables import VariableSnapshot
 
 MOST_LOG_LINES = 15
@@ -68,6 +69,11 @@ def log_lines(text: str) -> tuple[str, ...]:
     """The last lines of what a guest has logged."""
     lines = text[-LOG_TAIL:].splitlines()
     return tuple(line[:LONGEST_LOG_LINE] for line in lines if line.strip())[-MOST_OF_A_TURN:]
+
+
+def masked_unless_message(line: str, mask: Mask) -> str:
+    """Mask a line of standard output that is no message, which an error will quote. A message must arrive intact."""
+    return line if line.lstrip().startswith("{") else mask(line)
 
 
 def status_lines(before: VariableSnapshot, now: VariableSnapshot) -> list[str]:

@@ -20,8 +20,21 @@ import weakref
 from contextlib import suppress
 from pathlib import Path
 
-from playground.io import MB, BadInput, TooMuchMemory, brief, environment_of, memory_limit, memory_of, size_with_unit
-from playground.usercode.hosts.maelstrom.guests.guest import Guest, Input, Output, log_lines
+from playground.io import (
+    MB,
+    WRAPPERS,
+    BadInput,
+    Mask,
+    TooMuchMemory,
+    brief,
+    environment_of,
+    memory_limit,
+    memory_of,
+    referenced_name,
+    required_value,
+    size_with_unit,
+)
+from playground.usercode.hosts.maelstrom.guests.guest import Guest, Input, Output, log_lines, masked_unless_message
 from playground.usercode.hosts.maelstrom.guests.threads import Thread, may_have_timer, threads_of
 
 START_TIMEOUT = 30.0
@@ -75,7 +88,13 @@ def _arguments(command: str) -> list[str]:
     if found is None:
         why = "it is not executable" if os.path.exists(first) else "there is no such program or file"
         raise BadInput(f'"{brief(first)}" cannot be started: {why}')
-    return [found, *words[1:]]
+    return [found, *(map(_with_value, words[1:]) if first in WRAPPERS else words[1:])]
+
+
+def _with_value(word: str) -> str:
+    """Complete an assignment whose value was withheld, as in `env API_TOKEN=$API_TOKEN ./node`."""
+    reference = referenced_name(word)
+    return f"{word.partition('=')[0]}={required_value(reference)}" if reference else word
 
 
 class Program(Guest):
@@ -84,6 +103,7 @@ class Program(Guest):
     def __init__(self, command: Command) -> None:
         self._command = command
         self._timeout = command.timeout
+        self._mask = Mask()
         self._process = process = _start(command.arguments)
         # It waits for the end of its input, so the program goes even if the playground is killed.
         warden = _start(["/bin/sh", "-c", f"read _; kill -9 -{process.pid}"])
@@ -175,7 +195,8 @@ class Program(Guest):
             self._command.timeout = min(self._timeout, 2.0)
         end = end or self._end()
         lines = [each for each in _whole_lines(self._written, bool(end)).split("\n") if each.strip()]
-        return Output(tuple(lines), log_lines(_whole_lines(self._logged, bool(end))), end)
+        log = self._mask(_whole_lines(self._logged, bool(end)))
+        return Output(tuple(masked_unless_message(line, self._mask) for line in lines), log_lines(log), end)
 
     def _exchange(self, seconds: float = 0.0) -> bool:
         """Write and read what the pipes allow, waiting this long at most. Returns whether anything moved."""

@@ -28,7 +28,17 @@ from algorithms.maelstrom.protocol import STATUS, WORKLOADS, Body, encode
 from playground.checks import Remark
 from playground.cluster import DEBUGGING
 from playground.config import is_sandboxed
-from playground.io import BadInput, OverLimit, Source, empty_module, is_own, long_limit, own_sources, use_environment
+from playground.io import (
+    BadInput,
+    Mask,
+    OverLimit,
+    Source,
+    empty_module,
+    is_own,
+    long_limit,
+    own_sources,
+    use_environment,
+)
 from playground.usercode.hosts.maelstrom.guests.attributes import attributes_of, with_properties
 from playground.usercode.hosts.maelstrom.guests.guest import Guest, Input, Output, log_lines
 from playground.usercode.hosts.maelstrom.guests.machine import MachineNode
@@ -158,7 +168,7 @@ def _raised(error: BaseException) -> str:
     if isinstance(error, Misuse | RealIO):
         return str(error.args[0])
     what = "failed an assertion" if isinstance(error, AssertionError) else f"raised {type(error).__name__}"
-    return f"{what}{': ' if str(error) else ''}{' '.join(str(error).split())[:300]}"
+    return f"{what}{': ' if str(error) else ''}{' '.join(Mask()(str(error)).split())[:300]}"
 
 
 class ClassGuest(Guest):
@@ -180,7 +190,11 @@ class ClassGuest(Guest):
             except OverLimit as error:
                 output = Output(end=_raised(error), exception=type(error).__name__)
         text = printed.getvalue()
-        return output._replace(log=log_lines(text.encode(errors="replace").decode())) if text else output
+        return output._replace(log=log_lines(self._mask(text).encode(errors="replace").decode())) if text else output
+
+    @cached_property
+    def _mask(self) -> Mask:
+        return Mask()
 
     def turn(self, given: Input) -> Output:
         """`react` for a caller that is `supervised`."""
@@ -222,7 +236,8 @@ class ClassGuest(Guest):
             written = (*lines, *self._report())
             if not given.wants_attributes:
                 return Output(written)
-            return Output(written, attributes=tuple(self._copier.changes(with_properties(self.subject(), given.named))))
+            changes = self._copier.changes(with_properties(self.subject(), given.named))
+            return Output(written, attributes=tuple((name, self._mask.of_json(copy)) for name, copy in changes))
 
     def _boot(self, remarks: list[Remark]) -> Node | MachineNode:
         if not isinstance(code := self._code, Code):
@@ -235,7 +250,7 @@ class ClassGuest(Guest):
     def copies(self) -> dict[str, str]:
         """The copies of all attributes as they are now. Use it only if no turn `wants_attributes`."""
         self._copier.changes(attributes_of(self.subject()))
-        return dict(self._copier.copies)
+        return {name: self._mask.of_json(copy) for name, copy in self._copier.copies.items()}
 
     def subject(self) -> object:
         """What has the state: the node, or the machine's view."""

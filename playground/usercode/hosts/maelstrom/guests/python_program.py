@@ -29,6 +29,7 @@ from playground.checks import Remark
 from playground.cluster import passed_over
 from playground.io import (
     BadInput,
+    Mask,
     as_argument,
     inform,
     long_limit,
@@ -38,7 +39,14 @@ from playground.io import (
     use_environment,
 )
 from playground.io.fresh.libraries import HARMLESS
-from playground.usercode.hosts.maelstrom.guests.guest import Guest, Input, Output, log_lines, status_lines
+from playground.usercode.hosts.maelstrom.guests.guest import (
+    Guest,
+    Input,
+    Output,
+    log_lines,
+    masked_unless_message,
+    status_lines,
+)
 from playground.usercode.hosts.maelstrom.guests.program import MOST_BYTES, START_TIMEOUT, Command, Program
 from playground.usercode.hosts.program import (
     JOURNAL,
@@ -224,6 +232,7 @@ class SimulatedProgram(Guest):
         self._tracebacks = Tracebacks()
         self._reading = self._settled = VariableSnapshot()
         """Its variables now, and when they were last not midway."""
+        self._mask = Mask()
         self._written = bytearray()
         """Standard output that is no whole line yet."""
 
@@ -326,7 +335,8 @@ class SimulatedProgram(Guest):
         self._written += data
         if b"\n" in data:
             *lines, self._written = self._written.split(b"\n")
-            turn.lines += [line.decode(errors="replace") for line in lines if line.strip()]
+            texts = (line.decode(errors="replace") for line in lines if line.strip())
+            turn.lines += [masked_unless_message(text, self._mask) for text in texts]
         if len(self._written) > MOST_BYTES:
             turn.end = f"wrote more than {size_with_unit(MOST_BYTES)} at once"
 

@@ -9,6 +9,7 @@ from typing import Any
 
 from algorithms.maelstrom.protocol import ADDRESSING, OWN, Rpc
 from playground.checks import Operation
+from playground.io import Mask
 from playground.usercode.hosts.maelstrom.workloads import json_of
 from playground.usercode.hosts.variables import fields_of
 
@@ -39,17 +40,20 @@ class Writer:
     def __init__(self, requests: Mapping[str, Rpc], shows_keys: bool) -> None:
         self._requests = requests
         self._shows_keys = shows_keys
+        self._mask = Mask()
 
     def attributes(self, variables: Mapping[str, Any]) -> dict[str, Any]:
         """A copy of a server's attributes that later turns cannot change."""
         return {name: self.plain(value) for name, value in variables.items()}
 
     def plain(self, value: Any, depth: int = DEEPEST) -> Any:
-        """The value as dicts, lists and single values. No address in memory gets into it."""
+        """The value as dicts, lists and single values. No address in memory and no secret gets into it."""
         if isinstance(value, Enum):
             return Words(value.name)
         if isinstance(value, str) and re.fullmatch(r"-?\d+(\.\d+)?", value):  # JSON turns the key 0 into this.
             return Words(f'"{value}"')
+        if type(value) is str:
+            return self._mask(value)
         if isinstance(value, str | int | float | bytes | None):
             return value
         if not depth or callable(value):

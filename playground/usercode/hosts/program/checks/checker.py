@@ -35,7 +35,7 @@ from nodes.faults import Kill, PowerLoss, StopService
 from nodes.observation import Booted, Crashed, Injected, Lost, Observation, Turn, Watch
 from nodes.world import World
 from playground.checks import LEADER, CheckResult, Evidence, Findings, Lead, Remark, Seen, never
-from playground.io import brief, write_duration
+from playground.io import Mask, brief, write_duration
 from playground.nemesis import ClientTimeouts, Lives, machine_on
 from playground.usercode.hosts.program.activity import Activity
 from playground.usercode.hosts.program.calls import Waiting
@@ -707,7 +707,7 @@ class PromiseChecker:
             results.append(findings.result(name, GUARANTEES[name]))
 
         results[0] = replace(results[0], seen=self._evidence())
-        return (*results, *self._raft.results())
+        return tuple(map(_masked, (*results, *self._raft.results())))
 
     def _overdue_findings(self, world: World) -> Findings:
         """Return a new collection with a finding for each overdue debt."""
@@ -835,3 +835,12 @@ class ProgramWatcher:
         if observation.at >= self._polled_at + POLL_INTERVAL:
             self._polled_at = observation.at
             self._promises.look(self._world)
+
+
+def _masked(result: CheckResult) -> CheckResult:
+    """Mask the secrets in a result, which can quote what a pattern has captured, or a program's variables."""
+    if not result.findings:
+        return result
+    mask = Mask()
+    findings = tuple(replace(finding, sentence=mask(finding.sentence)) for finding in result.findings)
+    return replace(result, detail=mask(result.detail), findings=findings)

@@ -7,7 +7,7 @@ from contextlib import suppress
 from typing import NamedTuple
 
 from playground.checks import Lead
-from playground.io import brief
+from playground.io import Mask, brief
 from playground.usercode.hosts.program.calls import ERROR, HANDLING
 from playground.usercode.hosts.program.checks.settings import PromiseSettings
 from playground.usercode.hosts.program.complaints import DONE_BEFORE, complaint_in
@@ -57,6 +57,7 @@ class LineReader:
         self._applied = re.compile(settings.applied) if settings.applied else None
         self._guessed = settings.guessed
         self._harmless = settings.harmless
+        self._printed = Mask().for_matching
 
     def read(self, line: str, is_traceback: bool = False, level: str = "") -> Iterator[Statement]:
         """A traceback quotes source code, such as `print("sent", job)`, which says nothing of records or progress."""
@@ -66,16 +67,16 @@ class LineReader:
             line = line[: call.start()]
         for kind, pattern in self._of_things if line and not is_traceback else ():
             # A line that names a record twice has still processed it only once.
-            matches = (each for each in pattern.finditer(line) if each[0])
+            matches = (each for each in pattern.finditer(self._printed(pattern, line)) if each[0])
             yield from dict.fromkeys(self._statement(kind, match, level) for match in matches)
-        if self._applied and not is_traceback and (match := self._applied.search(line)):
+        if self._applied and not is_traceback and (match := self._applied.search(self._printed(self._applied, line))):
             named = match.re.groupindex
             place = named.get("index", 2 if named.get("value") == 1 else 1)
             index, value = match.group(place, named.get("value", 2 if place == 1 else 1))
             if index is not None:
                 yield Statement("applied", index, True, value)
         for kind, pattern in self._of_lines if line else ():
-            if pattern.search(line) and not (is_traceback and kind == "progress"):
+            if pattern.search(self._printed(pattern, line)) and not (is_traceback and kind == "progress"):
                 yield Statement("printed" if kind == "eventually" else kind, pattern.pattern, True, line)
 
     def _statement(self, kind: str, match: re.Match[str], level: str) -> Statement:

@@ -15,15 +15,13 @@ from weakref import ref
 from algorithms.units import SECOND
 from playground.io import OUTPUT, TooMuchOutput
 from playground.io.fresh.inside import give_up
-from playground.usercode.hosts.program.calls import STDERR, STDOUT, Print
+from playground.usercode.hosts.program.calls import LONGEST_LINE, STDERR, STDOUT, Print
 from playground.usercode.hosts.program.runtime.descriptors import READABLE, TABLE, WRITABLE, Description, find
 from playground.usercode.hosts.program.runtime.levels import level_of
 from playground.usercode.hosts.program.runtime.scheduler import SCHEDULER
 from playground.usercode.hosts.program.runtime.stand_ins import after_import
 from playground.usercode.hosts.program.runtime.switches import at_io
 
-LONGEST_LINE = 2_000
-"""Characters. The rest of a line is dropped."""
 COLOUR = re.compile(r"\x1b\[[\d;]*m")
 
 
