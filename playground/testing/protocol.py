@@ -23,6 +23,7 @@ from playground.language import parse_step
 from playground.model import At
 from playground.testing import other_plugins, properties
 from playground.testing.markers import read_markers
+from playground.testing.repeat_command import repeat_command
 from playground.testing.trial import CheckedCluster, Schedule, Trial
 
 MOST_LINES = 30
@@ -192,8 +193,7 @@ class ScheduleShrinker:
         self._following = following
         self._first = first
         self._end = time.monotonic() + item.config.option.chaos_shrink
-        self._repeat = f"pytest {as_argument(item.config.cwd_relative_nodeid(item.nodeid))}"
-        self._repeat += f" --chaos-seed {first.scenario.seed}"
+        self._repeat = repeat_command(item, first.scenario.seed)
 
     def lines(self) -> Iterator[str]:
         """The section of the report."""

@@ -15,9 +15,10 @@ from urllib.parse import quote
 import pytest
 
 from playground.cluster import keep_new
-from playground.io import BadInput, as_argument, nearest, state_folder, withheld_line, withholding
+from playground.io import BadInput, nearest, state_folder, withheld_line, withholding
 from playground.nemesis import PROFILES
 from playground.testing.programs import function
+from playground.testing.repeat_command import repeat_command
 from playground.usercode.hosts.program import masked, replay_reminder
 from playground.usercode.testing import NEVER_TRUE, PROMISES, Examination, Limits, Options, prepare
 from playground.usercode.testing.report import failure_rows, file_rows, verdict_rows
@@ -58,7 +59,7 @@ def call_as_program(item: pytest.Function, marker: pytest.Mark) -> None:
     for failure in examination.failures[:1]:
         path = _save(item, failure.content(".toml"))
         rows = (*failure_rows(examination, failure), *file_rows(examination, failure, path))
-        again = f"pytest {as_argument(item.config.cwd_relative_nodeid(item.nodeid))} --chaos-seed {failure.seed}"
+        again = repeat_command(item, failure.seed)
         lines = [row.text for row in rows]
         if failure.needed_variables and path:
             lines.append(replay_reminder(failure.needed_variables))

@@ -163,6 +163,14 @@ def test_beside_trio_and_xdist_a_failure_is_shrunk_to_its_cause_and_repeats(tmp_
 
 
 @pytest.mark.slow
+def test_the_command_that_repeats_a_failure_is_relative_to_where_pytest_was_started(tmp_path: Path) -> None:
+    (tmp_path / "below").mkdir()
+    options = ("-p", "pytest_trio.plugin", "--rootdir", "..", "--chaos-seed", "1", "--chaos-shrink", "0")
+    said = pytest_says(tmp_path / "below", FRAGILE, *options)
+    assert "repeat: pytest 'test_it.py::test_n2_boots_once[seed1]' --chaos-seed 1" in said, said
+
+
+@pytest.mark.slow
 def test_by_itself_it_runs_checks_and_explains_tests(tmp_path: Path) -> None:
     said = pytest_says(tmp_path, MIXED, "--chaos-seeds", "2")
     assert "2 failed, 4 passed, 1 skipped, 3 errors" in said, said
