@@ -20,7 +20,7 @@ from playground.experiments import Experiment, Variant
 from playground.experiments.compare import ComparisonTable, Subject, build_comparison_document
 from playground.experiments.sweeps import SeedResult, SweepProgress, can_preview, untouched_services, without_services
 from playground.export import as_json
-from playground.io import BUG, COMPARED_SEEDS, EXIT_INTERRUPTED, BadInput, Output, as_argument, say, say_json, tell
+from playground.io import BUG, COMPARED_SEEDS, EXIT_INTERRUPTED, BadInput, Output, as_argument, prints_report, say, tell
 from playground.model import Expect, ExpectFor, WaitUntil
 from playground.record import lasting_harm_in
 from playground.report import MARKS, Suite, annotate, as_junit_xml
@@ -79,7 +79,7 @@ class Comparison:
         """Tell the user if the runs will take long. Raises BadInput if they will not fit in memory."""
         announce_cost(self.scenarios, len(self._seeds), local_jobs(self._request.jobs, self._request.dask))
 
-    def run(self, prints_json: bool, verbose: bool, is_exact: bool) -> bool:
+    def run(self, is_quiet: bool, verbose: bool, is_exact: bool) -> bool:
         """Returns False if Ctrl-C has stopped it. With `is_exact`, each run is whole and has every check."""
         if not is_exact:
             self._take_shortcuts()
@@ -88,7 +88,7 @@ class Comparison:
 
         if any(self._designs) and not is_exact and not verbose:
             self._left_out = untouched_services(self.scenarios)
-        preview = partial(self._preview, verbose) if can_preview() and not prints_json else None
+        preview = partial(self._preview, verbose) if can_preview() and not is_quiet else None
         is_complete = self._sweep("runs", preview)
         if is_complete and self._needs_all_services():
             self._left_out = []
@@ -160,11 +160,11 @@ class Comparison:
         """Execute the runs, report those that have finished, and return the exit code."""
         # The text report may take shortcuts, such as ending a steady run early. Programs need full runs.
         is_exact = bool(options.json or options.junit)
-        is_complete = self.run(options.prints_json, options.verbose, is_exact)
-        exit_code = self.report(outputs, options.prints_json, options.verbose)
+        is_complete = self.run(prints_report(outputs), options.verbose, is_exact)
+        exit_code = self.report(outputs, options.verbose)
         return exit_code if is_complete else EXIT_INTERRUPTED
 
-    def report(self, outputs: Mapping[str, Output], prints_json: bool, verbose: bool) -> int:
+    def report(self, outputs: Mapping[str, Output], verbose: bool) -> int:
         """Print the table of the seeds that all designs have finished, and write the files. Returns the exit code."""
         if error := self._error():
             tell(error)
@@ -178,13 +178,11 @@ class Comparison:
         decision = decide("unknown" if outcome == "undecided" else outcome for outcome in table.outcomes)
         sign = self._sign(decision.outcome)
         content = as_json(table, self._name, decision.outcome, self._designs, **self._facts(verbose))
-        if prints_json:
-            say_json(content.decode())
-        else:
+        if not prints_report(outputs):
             self._say(self._document(table, sign))
         for scenario, own in zip(self.scenarios, results, strict=True):
             if failure := next((run for run in own if run.verdict != "pass"), None):
-                annotate(scenario.name, scenario.where, as_case(failure), tell if prints_json else say)
+                annotate(scenario.name, scenario.where, as_case(failure), say)
         if output := outputs.get("--json"):
             output.write(content + b"\n")
         if output := outputs.get("--junit"):

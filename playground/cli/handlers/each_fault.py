@@ -56,16 +56,16 @@ class EachFault(Comparison):
         """By scenario: the fault whose runs stand for it."""
         self._cure: TriedCure | None = None
 
-    def run(self, prints_json: bool, verbose: bool, is_exact: bool) -> bool:
+    def run(self, is_quiet: bool, verbose: bool, is_exact: bool) -> bool:
         """Prints the answer and its table before it tries a cure, which takes longer than they do."""
-        if not super().run(prints_json, verbose, is_exact):
-            if not prints_json and not self._experiment.finished()[0]:
+        if not super().run(is_quiet, verbose, is_exact):
+            if not is_quiet and not self._experiment.finished()[0]:
                 self._say_unfinished(verbose)
             return False
         survey = self._survey()
         if self._error() or not survey.harmful:
             return True
-        if not prints_json:
+        if not is_quiet:
             title = self._title("fail", f"{survey.answer()}.", Wrap.ALWAYS)
             self._say(Document(title, self._findings(title, survey, verbose)))
         try:

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING
 
 from playground.checks import EXIT_CODES
 from playground.cli.handlers.run_options import Options, reject_single_run_options
-from playground.io import BadInput, Output, as_argument, say, say_json, tell, visible
+from playground.io import BadInput, Output, as_argument, prints_report, say, visible
 from playground.report import Case, Suite, annotate, as_junit_xml
 from playground.scripts.files import assess_output
 from playground.text import Report, as_markdown, print_document
@@ -54,14 +54,12 @@ class RealCluster:
     def execute(self, options: Options, outputs: Mapping[str, Output]) -> int:
         """Print the report, write its files, and return the exit code."""
         assessed = self._assessed
-        if options.prints_json:
-            say_json(assessed.json(self._name).decode())
-        else:
+        if not prints_report(outputs):
             print_document(assessed.document(self._name, self._argument, options.verbose), Report())
 
         suite = self._suite()
         for case in suite.cases:
-            annotate(self._name, self._where, case, tell if options.prints_json else say)
+            annotate(self._name, self._where, case, say)
         if output := outputs.get("--json"):
             output.write(assessed.json(self._name) + b"\n")
         if output := outputs.get("--junit"):

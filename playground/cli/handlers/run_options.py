@@ -43,9 +43,6 @@ class Options(msgspec.Struct, frozen=True):
     """Whether every run needs evidence of activity to pass, and not only those that `requires_evidence` selects."""
     markdown: str | None = None
 
-    prints_json = False
-    """Every output, also `--json -`, is written through its `Output`."""
-
 
 def reject_single_run_options(options: Options, how_to_choose_one: str) -> None:
     """Raise BadInput if an option of a comparison applies only to a single run.

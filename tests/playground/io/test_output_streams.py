@@ -70,6 +70,15 @@ def test_a_report_on_standard_output_replaces_the_terminals(path):
     assert (json.loads(ran.out)["verdict"], ran.err) == ("pass", "")
 
 
+@pytest.mark.slow
+def test_a_comparisons_report_on_standard_output_replaces_its_table():
+    command = ("run", "a.chaos", "--compare", "nodes=1,3", "--seeds", 1, "--jobs", 1)
+    table = playground(*command).out
+    ran = playground(*command, "--markdown", "-")
+    assert ran.out.startswith("<!--")
+    assert table.splitlines()[0] not in ran.err
+
+
 def test_the_verdict_moves_to_standard_error_if_standard_output_has_none():
     ran = playground("run", "a.chaos", "--history", "-")
     assert json_lines(ran.out)
