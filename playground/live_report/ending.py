@@ -43,7 +43,7 @@ class Ending(NamedTuple):
     def of(cls, scenario: Scenario, script: Script, seen: Mapping[str, Harm] | None = None) -> Ending:
         """The ending of a script that is over. Its session must still be at that instant."""
         script.fail_unfired_triggers()
-        script.end_member_changes()
+        script.end_requested_changes()
         failed = (claim for claim in script.checked_claims() if not claim.held)
         unmet = tuple(unmet_caption(claim, scenario.lines, script) for claim in failed)
         return cls(scenario, script.session.recording(), unmet, seen or {}, is_as_written=True)

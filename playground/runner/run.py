@@ -295,7 +295,7 @@ class Run(FullRecorder):
     def settle(self) -> Iterator[int]:
         """End the run like `finish`, and yield the virtual time at intervals."""
         self.hold()  # Freezes the clients' metrics, so that requests after the healing do not improve them.
-        self._script.end_member_changes()
+        self._script.end_requested_changes()
         # Omit step warnings if there are random faults, because the warnings would blame the wrong cause.
         if self.scenario.spec.script_rules and self.scenario.chaos is None:
             self._step_warnings = tuple(self._script.step_warnings.at_last_step())

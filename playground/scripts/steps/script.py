@@ -295,7 +295,7 @@ class Script(ScriptState):
             else:
                 claim(self, line, held=False, detail="the trigger never fired")
 
-    def end_member_changes(self) -> None:
+    def end_requested_changes(self) -> None:
         """Establish which changes have not happened. Call this at the last step, before the faults are healed."""
         if self.has_random_faults:
             return

@@ -68,6 +68,7 @@ NO_LONGER_CONFIRMED = {
 FAILING = {
     *files("shrunk.toml", "*-failure.toml", "failure-*.toml", "leases.toml", "sinks.toml"),
     "8456c2d64/failed-step.chaos",
+    "c06ae8ac/acks.chaos",  # Its configuration acks=1 loses writes, and it does not accept that.
     # These expect what happened with that release's random numbers.
     "f575810/scenarios/broker-unclean-election.toml",
     "f575810/scenarios/keeper-recipes.toml",
