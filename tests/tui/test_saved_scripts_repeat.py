@@ -126,11 +126,14 @@ async def test_a_saved_shutdown_delays_neither_the_next_command_nor_the_next_not
 
 @pytest.mark.parametrize(
     "script",
-    ["wait until up(n1) within 1s\nat 50ms kill n1", "set real_timings=true\nwait 1s"],
+    [
+        "set nodes=3\nwait until up(n1) within 1s\nat 50ms kill n1",
+        'set nodes=["a", "b", "n2"]\nset real_timings=true\nwait 1s',  # With these names, the header is repeated.
+    ],
     ids=["a check at time 0", "slow servers"],
 )
 async def test_a_saved_script_gets_no_wait_before_its_first_step(script):
-    scenario = read_file(f'set services=["raft"]\nset nodes=3\n{script}\n', "a.chaos")
+    scenario = read_file(f'set services=["raft"]\n{script}\n', "a.chaos")
     app = PlaygroundApp(MainScreen(scenario_run(scenario, 1, Pace(1.0), paused=True), Config()))
     async with app.run_test():
         for line in ("go 100ms", "kill n2", "save saved.chaos"):
