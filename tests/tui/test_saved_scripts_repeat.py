@@ -128,12 +128,13 @@ async def test_a_saved_shutdown_delays_neither_the_next_command_nor_the_next_not
     "script",
     [
         "set nodes=3\nwait until up(n1) within 1s\nat 50ms kill n1",
-        'set nodes=["a", "b", "n2"]\nset real_timings=true\nwait 1s',  # With these names, the header is repeated.
+        # With a setting of one client, the saved script repeats the header, and does not list each timeout.
+        "set nodes=3\nset broker.client.c1.max.poll.records=10\nset real_timings=true\nwait 1s",
     ],
     ids=["a check at time 0", "slow servers"],
 )
 async def test_a_saved_script_gets_no_wait_before_its_first_step(script):
-    scenario = read_file(f'set services=["raft"]\n{script}\n', "a.chaos")
+    scenario = read_file(f'set services=["broker"]\n{script}\n', "a.chaos")
     app = PlaygroundApp(MainScreen(scenario_run(scenario, 1, Pace(1.0), paused=True), Config()))
     async with app.run_test():
         for line in ("go 100ms", "kill n2", "save saved.chaos"):
