@@ -55,8 +55,6 @@ class Request(NamedTuple):
     """Whether `it` means the nodes of `nodes` afterwards."""
     makes_node: bool = False
     """Whether the node is created if it does not exist."""
-    is_administrative: bool = False
-    """Whether it is an operator's change to the cluster. Its step then fails unless the change takes effect."""
     picks_client: bool = False
     """Whether `Requests.resolve` chooses the client if the command names none."""
     read_in: Callable[[Any, Any], Record] | None = None
@@ -79,6 +77,8 @@ class Request(NamedTuple):
     """(count, `ServiceSpec`, `Resolution`): raises BadInput if the request cannot be given so many times now."""
     received: Callable[[Any, int, int], Received] | None = None
     """(service's ledger, request id, items to skip), for a subscription: what it has received so far."""
+    is_administrative: bool = False
+    """Whether it is an operator's change to the cluster. Its step then fails unless the change takes effect."""
 
 
 _SAID = Request("", lambda request: " ".join((request.verb, *map(as_literal, request.arguments))), answer=its_value)

@@ -2,17 +2,18 @@
 
 A response is not enough to tell. A success may mean only that data starts to move, and a command that has timed out may
 have been executed. A change has not happened if it was rejected, timed out without a visible effect, was rolled back,
-or is blocked by a fault at the last step. The settle phase heals all faults, so what it unblocks does not count. A move
-that is merely unfinished at the last step does not fail its step.
+or stays blocked by a fault after the last step. The settle phase heals all faults, so what it unblocks does not count.
+A move that is merely unfinished at the last step does not fail its step.
 """
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from typing import NamedTuple
 
 from algorithms.hindsight import Declined
 from algorithms.machine import Failed
 from algorithms.units import MS, SECOND
 from playground.cluster import Session, reason_of
+from playground.config import longest_reaction
 from playground.health import ChangeStage, ChangeStatus
 from playground.language import write_command
 from playground.model import Ask, Command, request_of
@@ -21,8 +22,9 @@ from playground.scripts.steps.request_outcomes import StepRequest
 
 LONGEST_RESPONSE = 120 * SECOND
 """How long a command that is pending at the last step may take. This is twice the timeout of Kafka's admin client."""
-RESPONSE_INTERVAL = 100 * MS
-"""How often its response is looked for."""
+SHORTEST_REACTION = 5 * SECOND
+"""How long a blocked move gets at least to continue by itself. It covers every failover with the short timeouts."""
+POLL_INTERVAL = 100 * MS
 
 
 class Setback(NamedTuple):
@@ -78,22 +80,18 @@ class RequestedChanges:
     def end(self, session: Session) -> None:
         """Close the requests that fail unless the faults end. Call this at the last step."""
         self.update(session)
-        for request_id in list(self._open):
-            if setback := _setback(session, request_id):
-                self._close(request_id, setback)
-
-        pending = [request_id for request_id in self._open if session.answers.outcome(request_id) is None]
-        if not pending or not _can_fork(session):
-            return
-        future = _with_responses(session, pending)
-        for request_id in pending:
+        stalled = [request_id for request_id in self._open if _is_pending_or_blocked(session, request_id)]
+        future = _continued(session, stalled) if stalled and _can_fork(session) else session
+        for request_id in stalled:
             setback = _setback(future, request_id)
-            if setback is None and future.answers.outcome(request_id) is not None:
-                continue
-            reason = "it was pending at the last step, and would not succeed if the run continued"
-            if setback is not None:
-                reason += f"; {setback.reason}"
-            self._close(request_id, Setback(reason, session.world.now, had_begun=False))
+            if _has_response(session, request_id):
+                if setback is not None:
+                    self._close(request_id, setback._replace(at=session.world.now))
+            elif future is not session and (setback is not None or not _has_response(future, request_id)):
+                reason = "it was pending at the last step, and would not succeed if the run continued"
+                if setback is not None:
+                    reason += f"; {setback.reason}"
+                self._close(request_id, Setback(reason, session.world.now, had_begun=False))
 
     def setback(self, session: Session, request_id: int) -> Setback | None:
         """Return why a followed change has not happened so far; None if it has, or may still."""
@@ -163,13 +161,30 @@ def _can_fork(session: Session) -> bool:
     return not session.spec.gateways and all(service.kind in FOR_LINKS for service in session.spec.services)
 
 
-def _with_responses(session: Session, request_ids: Sequence[int]) -> Session:
-    """Return a copy of the session that has continued under the same faults until these requests have ended."""
+def _has_response(session: Session, request_id: int) -> bool:
+    session.answers.copy_outcomes_from(session.world)
+    return session.answers.outcome(request_id) is not None
+
+
+def _is_pending_or_blocked(session: Session, request_id: int) -> bool:
+    return not _has_response(session, request_id) or _stage(session, request_id) is ChangeStage.BLOCKED
+
+
+def _continued(session: Session, request_ids: Sequence[int]) -> Session:
+    """Return a copy of the session that has continued under the same faults until the fate of these requests is known.
+
+    A move may be blocked only until the cluster has reacted to a fault, as when its partition gets a new leader.
+    """
     future = session.fork()
-    deadline = session.world.now + LONGEST_RESPONSE
-    while future.world.now < deadline and any(future.answers.outcome(number) is None for number in request_ids):
-        future.run_until(future.world.now + RESPONSE_INTERVAL)
-        future.answers.copy_outcomes_from(future.world)
+
+    def run_while(is_waiting: Callable[[int], bool], duration: int) -> None:
+        deadline = future.world.now + duration
+        while future.world.now < deadline and any(map(is_waiting, request_ids)):
+            future.run_until(future.world.now + POLL_INTERVAL)
+
+    run_while(lambda request_id: not _has_response(future, request_id), LONGEST_RESPONSE)
+    reaction_time = max(SHORTEST_REACTION, longest_reaction(session.spec))
+    run_while(lambda request_id: _stage(future, request_id) is ChangeStage.BLOCKED, reaction_time)
     return future
 
 
