@@ -26,9 +26,7 @@ from functools import partial
 from typing import TYPE_CHECKING, Any, NamedTuple, cast
 
 from textual import events
-from textual.app import App
 from textual.dom import DOMNode
-from textual.driver import Driver
 from textual.theme import BUILTIN_THEMES
 from textual.timer import Timer
 from textual.worker import WorkerFailed
@@ -67,7 +65,7 @@ from tui.screens.main import MainScreen
 from tui.screens.restarting import MOST_EARLIER, Replaced, Shown
 from tui.screens.tools import LessonChosen, Loaded
 from tui.terminal.abilities import has_light_background
-from tui.terminal.choice import own_driver
+from tui.terminal.app import TerminalApp
 from tui.widgets.part import Part
 from tui.widgets.themes import first_theme, remember_theme, themes
 
@@ -98,7 +96,7 @@ _RESIZE_CHECK_DELAY = 0.1
 """Real seconds after a resize at which the app checks that its screens have received the new size."""
 
 
-class PlaygroundApp(App[int]):
+class PlaygroundApp(TerminalApp[int]):
     """The application that shows one run at a time. Its return value is the exit code.
 
     A thread can have only one open run, so every handler that replaces the run calls `_close_main` before it starts
@@ -357,10 +355,6 @@ class PlaygroundApp(App[int]):
 
     def _clear_quit_timer(self) -> None:
         self._quit_timer = None
-
-    def get_driver_class(self) -> type[Driver]:
-        """Return the playground's own terminal driver if it can be used, and otherwise Textual's."""
-        return own_driver() or super().get_driver_class()
 
     # ------------------------------------------------------------ failures and shutdown
 

@@ -116,10 +116,11 @@ async def test_plain_glyphs_are_plain() -> None:
             assert shown(app).isascii()
 
 
-async def test_no_color_is_grey(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setenv("NO_COLOR", "1")
+@pytest.mark.parametrize(("value", "is_grey"), [("1", True), ("", False)])
+async def test_no_color_is_grey_unless_it_is_empty(value, is_grey, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("NO_COLOR", value)
     async with opened() as (app, _):
-        assert app.no_color
+        assert app.no_color == is_grey
 
 
 # ---------------------------------------------------------------- lessons

@@ -5,9 +5,8 @@ from __future__ import annotations
 import os
 from typing import ClassVar
 
-from textual.app import App, ComposeResult
+from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
-from textual.driver import Driver
 from textual.geometry import Size
 
 from playground.cluster import Recording
@@ -18,7 +17,7 @@ from tui.drawing.glyphs import SETS
 from tui.drawing.style import Look
 from tui.drawing.theme import OWN
 from tui.filming.found import Film
-from tui.terminal.choice import own_driver
+from tui.terminal.app import TerminalApp
 from tui.widgets.part import Part, PartClicked, PartScrolled
 from tui.widgets.themes import themes
 
@@ -26,7 +25,7 @@ FOOTER = {"space": "Next step", "<": "Back", "home": "Start", "end": "The failur
 FAR = 1 << 30
 
 
-class FilmApp(App[bool]):
+class FilmApp(TerminalApp[bool]):
     """It returns whether the user wants to see the run on the dashboard next."""
 
     TITLE = "cluster playground"
@@ -53,9 +52,6 @@ class FilmApp(App[bool]):
 
     def compose(self) -> ComposeResult:
         yield self._part
-
-    def get_driver_class(self) -> type[Driver]:
-        return own_driver() or super().get_driver_class()
 
     def action_move(self, steps: int) -> None:
         self.place = max(0, min(self._film.end, self.place + steps))

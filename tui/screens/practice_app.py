@@ -6,9 +6,7 @@ import asyncio
 import os
 from typing import ClassVar
 
-from textual.app import App
 from textual.binding import Binding, BindingType
-from textual.driver import Driver
 
 from playground.teaching.practice import Quiz
 from tui.config import Config, load, over
@@ -16,11 +14,11 @@ from tui.drawing.glyphs import SETS
 from tui.live.signals import Ending
 from tui.screens.practice import Practice
 from tui.terminal.abilities import has_light_background
-from tui.terminal.choice import own_driver
+from tui.terminal.app import TerminalApp
 from tui.widgets.themes import first_theme, themes
 
 
-class PracticeApp(App[None]):
+class PracticeApp(TerminalApp[None]):
     """It ends when its page is closed."""
 
     TITLE = "cluster playground"
@@ -40,9 +38,6 @@ class PracticeApp(App[None]):
         loop = asyncio.get_running_loop()
         self._ending.leave = lambda: loop.call_soon_threadsafe(self.exit)
         self.push_screen(self._page, lambda _: self.exit())
-
-    def get_driver_class(self) -> type[Driver]:
-        return own_driver() or super().get_driver_class()
 
 
 def show_practice(quiz: Quiz, glyphs: str | None) -> int:

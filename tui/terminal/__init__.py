@@ -2,7 +2,7 @@
 
 `abilities` reads the environment, `colours` turns styles into escape sequences, `output` sends only the cells that have
 changed, and `flow` says when the terminal is ready for more. `driver` puts them to work on Unix, and
-`choice` says when it is used.
+`app` chooses it for every application.
 
 Start with `driver`. Nothing here knows a cluster.
 """
