@@ -66,7 +66,7 @@ from playground.io import (
     writer_of,
 )
 from playground.language import write_step
-from playground.migrations import migrate_preset, migrate_scenario, was_saved_by_a_release
+from playground.migrations import keeps_script_waits, migrate_preset, migrate_scenario, was_saved_by_a_release
 from playground.model import BUDGET, Ask, Condition, Line, Spec, commands_in, reject_excess_traffic, requests_in
 from playground.model.catalogue import INTRODUCTIONS, OWN_CODE, other_names, system_called
 from playground.nemesis import (
@@ -567,7 +567,7 @@ def read_scenario(source: str, name: str, where: str) -> Scenario:
     starts_slowly = has_real_start(spec, switches)
     lines = _read_lines(root, spec, where, starts_slowly=starts_slowly)
     if was_saved_by_a_release(source):
-        lines = marked_as_saved(lines)
+        lines = marked_as_saved(lines, awaits_shutdowns=keeps_script_waits(source))
     chaos = read_chaos_table(root, spec, lines) if root.has("chaos") else None
 
     default_settle = REAL_SETTLE if starts_slowly else time_to_settle(spec, SETTLE)

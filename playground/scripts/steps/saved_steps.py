@@ -11,7 +11,7 @@ from msgspec.structs import replace
 from playground.model import Ask, At, Line, Named, OnNodes, StepAction, Wait
 
 
-def marked_as_saved(lines: Sequence[Line], awaits_shutdowns: bool = False) -> tuple[Line, ...]:
+def marked_as_saved(lines: Sequence[Line], *, awaits_shutdowns: bool) -> tuple[Line, ...]:
     """Mark the timed steps of a file that was saved from a run.
 
     A run continues while a node shuts down, so the steps below a recorded shutdown do too, unless `awaits_shutdowns`.
