@@ -32,6 +32,7 @@ lazy from .own_code import (
     node_of,
     node_options,
     programs_of,
+    runs_user_code,
     with_node,
 )
 lazy from .product_names import ProductNames, replace_product_names

@@ -114,6 +114,11 @@ def programs_of(spec: Spec) -> list[str]:
     ]
 
 
+def runs_user_code(spec: Spec) -> bool:
+    """Return whether the cluster runs the user's code, which cannot run in two threads at once."""
+    return is_hosted(spec) or bool(programs_of(spec))
+
+
 def with_node(spec: Spec, node: str, source: str | None = None) -> Spec:
     """The cluster with the class in the file `node` as its servers, as it is now or as in `source`. Raises BadInput."""
     return hosting().with_node(spec, node, source)

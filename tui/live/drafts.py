@@ -8,6 +8,7 @@ from msgspec.structs import replace
 
 from algorithms.machine import counted
 from playground.cluster import Recording
+from playground.config import runs_user_code
 from playground.debugger.sharing import (
     PlacedStep,
     Preface,
@@ -17,7 +18,6 @@ from playground.debugger.sharing import (
     history_of,
     in_order,
     placed_steps,
-    runs_user_code,
     script_along,
 )
 from playground.debugger.time_travel import Branch, Caption
@@ -66,7 +66,7 @@ class Draft(NamedTuple):
         recording = _before_settling(recording_of(run, branch), branch)
         draft = cls(recording, tiles, tuple(branch.captions), preface, run.branches.scenario or preface.scenario)
         scenario = preface.scenario
-        if scenario is None or runs_user_code(draft.recording):
+        if scenario is None or runs_user_code(recording.spec):
             return draft
         if not (branch.upcoming or depends_on_whole_run(scenario)):
             return draft

@@ -21,7 +21,7 @@ from msgspec.structs import replace
 
 from algorithms.machine import counted
 from playground.cluster import Origin, Recording, SavedNote, keep_new, keep_recording
-from playground.debugger.sharing import runs_user_code
+from playground.config import runs_user_code
 from playground.debugger.time_travel import Branch, Caption
 from playground.io import (
     IN_BROWSER,
@@ -155,7 +155,7 @@ class Saving:
         draft = self.draft()
         recording = self._controls.run.session.recording()
         jobs = self._controls.jobs
-        if runs_user_code(recording):
+        if runs_user_code(recording.spec):
             path = self.record(recording)
             doing = f"adding digests and events to the saved file {path}"
             return jobs.work_out(doing, self._writes.results[path].attempt, lambda done: done.message)
@@ -223,7 +223,7 @@ class Saving:
             paths = self._record_branches() if with_recordings else []
         except BadInput as reason:
             return f"The previous run was not saved: {reason}"
-        if not runs_user_code(self._controls.run.session.recording()):
+        if not runs_user_code(self._controls.run.session.spec):
             for path in paths:
                 self._writes.results[path].start()
 

@@ -6,8 +6,9 @@ The recording holds the script's text, from which everything else is read again.
 from msgspec.structs import replace
 
 from playground.cluster import Origin, Recording, SavedScript, require_files
+from playground.config import runs_user_code
 from playground.debugger.saved_runs.saving import notes_within, only_allowing
-from playground.debugger.sharing import Preface, history_of, runs_user_code, script_along, upcoming_captions
+from playground.debugger.sharing import Preface, history_of, script_along, upcoming_captions
 from playground.debugger.time_travel import Branch, Branches, Caption
 from playground.debugger.violations import expectations_of
 from playground.io import BadInput, visible
@@ -34,7 +35,7 @@ def restored_branches(recording: Recording, origin: Origin) -> Branches:
 
     scenario = branches.preface.scenario
     may_be_unfinished = branch.settles_from is None and branch.steps_until is None
-    if scenario is not None and may_be_unfinished and not runs_user_code(recording):
+    if scenario is not None and may_be_unfinished and not runs_user_code(recording.spec):
         _resume(branch, scenario, recording)
     return branches
 

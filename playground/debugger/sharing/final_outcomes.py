@@ -11,7 +11,7 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from playground.cluster import Intervention, Recording
-from playground.config import is_hosted, programs_of
+from playground.config import runs_user_code
 from playground.io import BadInput, RunFailed
 from playground.language import parse
 from playground.model import Ask, At
@@ -31,17 +31,12 @@ class FinalOutcomes(NamedTuple):
     """The checks that fail because of a documented weakness, and that the scenario must therefore accept."""
 
 
-def runs_user_code(recording: Recording) -> bool:
-    """Return whether a replay would run the user's code, which cannot run in two threads at once."""
-    return is_hosted(recording.spec) or bool(programs_of(recording.spec))
-
-
 def final_outcomes(run: Recording, read: Callable[[Recording], Scenario]) -> FinalOutcomes:
     """Run a recording to its end as a scenario. `read` gives the scenario that a recording is saved as.
 
     A run with a planted bug or a user's code is returned unchanged, because it cannot be repeated in a second thread.
     """
-    if run.plant or runs_user_code(run):
+    if run.plant or runs_user_code(run.spec):
         return FinalOutcomes(run)
 
     has_requests = any(isinstance(parse(command.text), Ask) for command in run.interventions)
