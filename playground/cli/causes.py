@@ -216,7 +216,7 @@ def trace(
     from playground.io import Format, Output
 
     form = form or _format_of(output or "")
-    markers = {"svg": Format.SVG, "perfetto": Format.JSON, "mermaid": Format.MERMAID}
+    markers = {"svg": Format.MARKUP, "perfetto": Format.JSON, "mermaid": Format.MERMAID}
     file = Output("--output", output, force, (run,), markers.get(form, Format.TEXT)) if output is not None else None
     found = opened(run, seed, until)
     with found.playing():

@@ -27,8 +27,7 @@ class Format(Enum):
     JSON = auto()
     """One object, or one object per line."""
     MARKUP = auto()
-    """HTML or JUnit XML, whose root element has its marker already."""
-    SVG = auto()
+    """HTML, SVG or JUnit XML, whose root element has its marker already."""
     MARKDOWN = auto()
     MERMAID = auto()
     TEXT = auto()
@@ -80,8 +79,6 @@ def marked(form: Format, content: bytes | Iterable[bytes]) -> Iterator[bytes]:
             yield from _ended(_with_field(first, b"playground recorder"), pieces)
         case Format.MARKUP:
             yield from _ended(_trimmed(first), map(_trimmed, pieces))
-        case Format.SVG:
-            yield from _ended(first.replace(b"<svg", b'<svg data-made-by="playground"', 1), pieces)
         case Format.SAVED_RUN:
             # White space at the end of a line is part of a TOML string, so it is escaped instead of trimmed.
             scenario = re.sub(rb"(?m)[ \t]$", lambda space: b"\\u%04x" % ord(space[0]), b"".join((first, *pieces)))

@@ -33,8 +33,7 @@ PAUSE = 0.1
 
 FORMATS = {
     **dict.fromkeys(("--json", "--gradescope", "--history", "--events-to"), Format.JSON),
-    **dict.fromkeys(("--junit", "--html"), Format.MARKUP),
-    **dict.fromkeys(("--svg", "--heat-map"), Format.SVG),
+    **dict.fromkeys(("--junit", "--html", "--svg", "--heat-map"), Format.MARKUP),
     **dict.fromkeys(("--save", "--to", "--shrink"), Format.SAVED_RUN),
     "--markdown": Format.MARKDOWN,
     "--reports": Format.TEXT,

@@ -28,7 +28,7 @@ def picture(label: str, box: tuple[float, float], *elements: Svg, **attributes: 
 
     Without the attributes `width` and `height` it scales to the room that it gets.
     """
-    head = {"xmlns": "http://www.w3.org/2000/svg", "aria_label": label, "role": "img"}
+    head = {"xmlns": "http://www.w3.org/2000/svg", "aria_label": label, "role": "img", "data_made_by": "playground"}
     view = f"0 0 {number(box[0])} {number(box[1])}"
     lines = Svg("\n".join(("", *elements, "")))
     return Svg(element("svg", lines, **head, viewBox=view, **attributes) + "\n")
