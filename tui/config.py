@@ -10,7 +10,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field, fields, replace
 from pathlib import Path
 
-from playground.io import DEBUG, BadInput, nearest, read_text, read_toml, user_folder, visible, written
+from playground.io import DEBUG, WITHHELD, BadInput, nearest, read_text, read_toml, user_folder, visible, written
 from tui.input.keys import rebound
 from tui.terminal.abilities import needs_ascii
 
@@ -92,10 +92,14 @@ def from_file(path: Path, usual: Config = USUAL) -> Config:
     return over(replace(usual, keys=keys), {name: (value, str(path)) for name, value in table.items()})
 
 
+def _is_setting(variable: str) -> bool:
+    return variable not in NO_SETTINGS and not variable.endswith("_HOSTS") and not variable.startswith(WITHHELD)
+
+
 def from_environment(config: Config, environment: Mapping[str, str]) -> Config:
     """`config`, overridden by the variables PLAYGROUND_... ."""
     ours = {name: text for name, text in environment.items() if name.startswith(PREFIX)}
-    said = {name: text for name, text in ours.items() if name not in NO_SETTINGS and not name.endswith("_HOSTS")}
+    said = {name: text for name, text in ours.items() if _is_setting(name)}
     found = {name.removeprefix(PREFIX).lower(): (text, f"environment variable {name}") for name, text in said.items()}
     return over(config, {name: (_parsed(name, *value), value[1]) for name, value in found.items()})
 

@@ -104,6 +104,7 @@ lazy from .masking import (
     SECRET_NAME,
     SHELL_WORD,
     SHORTEST_MASKED,
+    WITHHELD,
     WRAPPERS,
     Mask,
     as_word,
