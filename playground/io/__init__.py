@@ -110,6 +110,8 @@ lazy from .masking import (
     as_word,
     referenced_name,
     required_value,
+    secrets_in,
+    with_secrets,
     withheld_assignment,
     withheld_line,
     withheld_setting,

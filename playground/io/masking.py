@@ -4,7 +4,8 @@ A secret is the value of a variable with a name such as `API_TOKEN`, or a URL wi
 
 - The user assigns it, as in `API_TOKEN=abc app.py`. That is *withheld* as soon as it is read: the text becomes
   `API_TOKEN=$API_TOKEN app.py`, which a later command completes from its environment. This command keeps the value in
-  a variable of its own, so that its workers inherit it, and programs without the assignment do not.
+  a variable of its own, so that its workers inherit it, and programs without the assignment do not. An argument into
+  which the shell has put an inherited secret gets the reference back in the same way.
 - A program prints it. A `Mask` replaces it with `$API_TOKEN` as the text leaves the program, before anything shortens,
   escapes or compresses it.
 """
@@ -42,6 +43,8 @@ SHELL_WORD = re.compile(r"""(?:'[^']*'|"(?:\\.|[^"\\])*"|\\.|[^ \t\r\n'"\\])+"""
 JSON_STRING = re.compile(r'"(?:\\.|[^"\\])*"(:?)')
 """It includes the colon after a key."""
 TOML_STRING = re.compile(r"'([^']*)'" r'|"((?:\\.|[^"\\])*)"')
+INTERPRETER = re.compile(r"(?i)(^|[/\\])(python[\d.]*(\.exe)?|-\w+)$")
+"""A Python, or one of its options."""
 WRAPPERS = ("env", "nohup", "exec")
 """The commands that may come before the assignments of a command line."""
 
@@ -83,18 +86,43 @@ def withheld_assignment(assignment: str) -> str:
 
 
 def withheld_line(line: str) -> str:
-    """Apply `withheld_assignment` to the assignments with which a command line begins, and change nothing else."""
+    """Withhold the secrets that a command line assigns or has in its arguments, and change nothing else."""
     replacements = {}
+    is_argument = False
     with suppress(ValueError):  # The line's own parser reports an unclosed quotation mark.
         for token in SHELL_WORD.finditer(line):
             word = "".join(shlex.split(token[0]))
-            if word.strip() and word not in WRAPPERS and not re.match(r"\w+=", word):
-                break
-            if (withheld := withheld_assignment(word)) != word:
+            if is_argument:
+                if (withheld := _withheld_argument(word)) != word:
+                    is_quoted = word != token[0]
+                    replacements[token.span()] = shlex.quote(withheld) if is_quoted else withheld
+            elif word.strip() and word not in WRAPPERS and not re.match(r"\w+=", word):
+                is_argument = not INTERPRETER.search(word)  # The script's name is never expanded.
+            elif (withheld := withheld_assignment(word)) != word:
                 replacements[token.span()] = withheld
     for (start, end), withheld in reversed(replacements.items()):
         line = line[:start] + withheld + line[end:]
     return line
+
+
+def _withheld_argument(word: str) -> str:
+    """Replace each secret of the environment with a reference. A short value may be there by chance, and stays."""
+    for name, value in sorted(os.environ.items()):
+        is_inherited_secret = SECRET_NAME.search(name) and not name.startswith("PLAYGROUND_")
+        if is_inherited_secret and len(value) >= SHORTEST_MASKED and is_secret(name, value):
+            word = re.sub(as_word(value), f"${name}", word)
+    return word
+
+
+def secrets_in(word: str) -> list[str]:
+    """Return the secret variables that an argument refers to, as `--token=$API_TOKEN` does."""
+    names = (plain or braced for plain, braced in REFERENCE.findall(word))
+    return [name for name in names if SECRET_NAME.search(name) and not name.startswith("PLAYGROUND_")]
+
+
+def with_secrets(word: str) -> str:
+    """Complete an argument with the values of its `secrets_in`. Raises BadInput if one is not set."""
+    return REFERENCE.sub(lambda found: "".join(map(required_value, secrets_in(found[0]))) or found[0], word)
 
 
 def withheld_setting(setting: str) -> str:
@@ -110,7 +138,8 @@ def withheld_setting(setting: str) -> str:
         if field == "env":
             withheld_assignment(item.strip())
         else:
-            withheld_line(item.partition(":")[2] if field == "on" else item)
+            line = item.partition(":")[2] if field == "on" else item
+            value = value.replace(line, withheld_line(line))
     return key + equals + without_withheld(value)
 
 

@@ -59,6 +59,7 @@ def call_as_program(item: pytest.Function, marker: pytest.Mark) -> None:
     for failure in examination.failures[:1]:
         path = _save(item, failure.content(".toml"))
         rows = (*failure_rows(examination, failure), *file_rows(examination, failure, path))
+        assert failure.seed is not None, "A program fails in a full simulation, which has a seed."
         again = repeat_command(item, failure.seed)
         lines = [row.text for row in rows]
         if failure.needed_variables and path:

@@ -33,7 +33,11 @@ SAMPLES = {
     "lines": ("--history", None, '{"type":"invoke","value":1}\n{"type":"ok","value":1}\n'),
     "junit": ("--junit", None, '<?xml version="1.0"?>\n<testsuites name="playground" tests="1">\n<a/>\n</testsuites>'),
     "html": ("--html", None, '<!doctype html>\n<html lang="en" data-made-by="playground">\n<p>a</p> \n</html>\n\n'),
-    "svg": ("--svg", None, '<svg xmlns="http://www.w3.org/2000/svg" data-made-by="playground">\n<text>a</text>\n</svg>\n'),
+    "svg": (
+        "--svg",
+        None,
+        '<svg data-made-by="playground" role="img">\n<text>a</text>\n</svg>\n',
+    ),
     "markdown": ("--markdown", None, "# ✓ a \n\n| a | b |\n| --- | --: |\n| 1 | -2 |\n\n"),
     "mermaid": ("--output", Format.MERMAID, "sequenceDiagram\n    p1->>p2: 1\n"),
     "text": ("--reports", None, "Lab report\nScore: 1 point  \n"),

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
 
-from playground.io import Table, brief, referenced_name
+from playground.io import Table, brief, referenced_name, secrets_in
 from playground.io.fresh.commands import command_called
 from playground.io.fresh.libraries import HARMLESS, libraries_of, with_later_imports
 from playground.model import ClientSpec
@@ -175,6 +175,9 @@ def _variables(node: str, spec: Spec, ports: dict[int, tuple[str, Adapter]]) -> 
 def _given_variables(launch: Launch, settings: ServerSettings, spec: Spec) -> Iterator[str]:
     """Yield the user's variables with their values. A withheld value has yet to have its placeholders filled in."""
     entries = (*settings.env, *launch.variables)
+    assigned = [entry.partition("=")[0] for entry in entries]
+    # The arguments may need a secret too, whose absence is then reported in the same way.
+    entries += tuple(name for name in secrets_in(" ".join(launch.arguments)) if name not in assigned)
     for entry, assignment in zip(entries, with_values(entries), strict=True):
         yield for_node(assignment, launch.node, spec.nodes) if referenced_name(entry) else assignment
 

@@ -31,6 +31,7 @@ from playground.io import (
     read_bytes,
     read_text,
     referenced_name,
+    secrets_in,
     use_environment,
     visible,
     warn,
@@ -313,11 +314,14 @@ def programs(service: ServiceSpec) -> list[str]:
 
 def needed_variables(service: ServiceSpec) -> list[str]:
     """List the variables that the service's programs take from the user's environment by name."""
-    entries = [variable for line in programs(service) for variable in parse_start_line(line).variables]
+    lines = [parse_start_line(line) for line in programs(service)]
+    entries = [variable for line in lines for variable in line.variables]
     for settings in (service.settings, service.client, *(client.settings for client in service.special)):
         assert isinstance(settings, ServerSettings | ClientSettings), "These are the system's settings."
         entries += settings.env
-    names = (referenced_name(entry) if "=" in entry else entry for entry in entries)
+    names = [referenced_name(entry) if "=" in entry else entry for entry in entries]
+    assigned = [entry.partition("=")[0] for entry in entries]
+    names += (name for line in lines for name in secrets_in(" ".join(line.words)) if name not in assigned)
     return [*dict.fromkeys(filter(None, names))]
 
 

@@ -13,7 +13,7 @@ from msgspec.structs import astuple
 
 from algorithms import kv
 from algorithms.machine import Answer, Effect, Failed, Note, Ok, Record, Saved, Unknown
-from playground.io import Mask, brief
+from playground.io import Mask, brief, with_secrets
 from playground.usercode.hosts.program import FUNCTIONS, Interface, compiled, first_of, sentence
 from playground.usercode.hosts.trio_program.folder import FOLDER, Folder
 from playground.usercode.hosts.trio_program.process import Killed, Process
@@ -36,7 +36,7 @@ class Program:
         self._folder = Folder(saved) if any(FOLDER in argument for argument in arguments) else None
         if self._folder is not None:
             arguments = [argument.replace(FOLDER, str(self._folder.path)) for argument in arguments]
-        self._surroundings = Surroundings(self.process, arguments, seed)
+        self._surroundings = Surroundings(self.process, [*map(with_secrets, arguments)], seed)
         self._answers: list[Answer] = []
         self._mask = Mask()
 

@@ -151,6 +151,24 @@ def test_a_node_that_prints_an_inherited_secret_does_not_reveal_it(code, monkeyp
 
 
 @pytest.mark.slow
+def test_a_secret_that_the_shell_has_put_into_an_argument_reaches_only_the_program(monkeypatch):
+    monkeypatch.setenv("API_TOKEN", VALUE)
+    Path("app.py").write_text("import os, sys\nassert sys.argv[1] != '--token=' + os.environ['API_TOKEN']\n")
+    tested = playground("test", f"app.py --token={shlex.quote(VALUE)}", *TEST, "--junit", "j.xml", "--json", "j.json")
+    rerun = playground("run", "app-failure.toml")
+    assert (tested.code, rerun.code, "AssertionError" in rerun.out, leaks(tested, rerun)) == (1, 1, True, [])
+    monkeypatch.delenv("API_TOKEN")
+    unset = playground("run", "app-failure.toml")
+    assert (unset.code, "API_TOKEN" in unset.err, "Set API_TOKEN " in tested.out) == (2, True, True)
+
+
+def test_a_program_that_is_named_like_a_secret_keeps_its_name(monkeypatch):
+    monkeypatch.setenv("PGPASSWORD", "postgres")
+    assert withheld_line("python -m postgres --password postgres") == "python -m postgres --password $PGPASSWORD"
+    assert withheld_setting('program.on=["n1: a.py postgres"]') == 'program.on=["n1: a.py $PGPASSWORD"]'
+
+
+@pytest.mark.slow
 def test_a_pattern_still_sees_what_the_program_printed(monkeypatch):
     monkeypatch.setenv("API_TOKEN", VALUE)
     tested = playground("test", "app.py", *TEST, "--never", r"with \w+ <")

@@ -33,6 +33,7 @@ from playground.io import (
     referenced_name,
     required_value,
     size_with_unit,
+    with_secrets,
 )
 from playground.usercode.hosts.maelstrom.guests.guest import Guest, Input, Output, log_lines, masked_unless_message
 from playground.usercode.hosts.maelstrom.guests.threads import Thread, may_have_timer, threads_of
@@ -286,10 +287,11 @@ def _whole_lines(buffer: bytearray, everything: bool) -> str:
 
 
 def _start(arguments: list[str]) -> subprocess.Popen[bytes]:
+    completed = [*map(with_secrets, arguments)]
     pipe = subprocess.PIPE
     environment = {"PYTHONUNBUFFERED": "1", **os.environ, "PYTHONHASHSEED": "0"}
     try:
-        return subprocess.Popen(arguments, 0, None, pipe, pipe, pipe, env=environment, start_new_session=True)
+        return subprocess.Popen(completed, 0, None, pipe, pipe, pipe, env=environment, start_new_session=True)
     except OSError as error:
         raise BadInput(f'"{brief(arguments[0])}" cannot be started: {error.strerror}') from None
 
