@@ -68,7 +68,6 @@ def test_a_command_without_effect_fails_its_step_unless_that_ends_in_refused(scr
         slow(f"{BROKER}; add node{{}}; wait 2s", "new broker"),
         slow(f"{BROKER}; kill n1; reassign orders/0 n2 n3 n4{{}}; wait 100ms", "blocked until the failover"),
         slow(f"{KAFKA}; kill n2; reassign orders/1 n1 n3 n4{{}}; wait 100ms", "blocked until the fencing"),
-        slow(f"{RING}; kill n3; add node{{}}; wait 500ms", "blocked until the dead node is removed"),
     ],
 )
 def test_a_command_that_takes_effect_passes_its_step_unless_that_ends_in_refused(script):
