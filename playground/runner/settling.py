@@ -7,6 +7,7 @@ from playground.checks import CheckResult, Finding, Operation
 from playground.cluster import Session
 from playground.config import is_hosted, under_load
 from playground.io import write_duration
+from playground.model import names_in, nodes_of, verb_of
 from playground.nemesis import CORE_TIMEOUTS, ObservingFaults
 from playground.record import IDLE_CORE, LIVENESS
 from playground.runner import easing
@@ -75,6 +76,18 @@ def wait_until_settled(
     return phase.failure(overdue)
 
 
+def _pending_shutdowns(session: Session) -> list[tuple[str, str]]:
+    """Return the service and the node of each request to shut down one server that has no response yet."""
+    answers = session.answers
+    answers.copy_outcomes_from(session.world)
+    return [
+        (ask.service, name)
+        for request_id, ask in answers.requests.items()
+        if ask.service and answers.outcome(request_id) is None and verb_of(ask.request) == "shut down"
+        for name in names_in(nodes_of(ask.request))
+    ]
+
+
 class _SettlePhase:
     """Which services have settled, and until when the others may take."""
 
@@ -91,6 +104,7 @@ class _SettlePhase:
         self._settled: dict[str, str] = {}
         self._helped: set[str] = set()
         """The services that have had their last resort."""
+        self._stopping = _pending_shutdowns(session)
         self._has_overtime = has_overtime
         self._in_overtime: set[str] = set()
         for name in self._checking:
@@ -110,6 +124,7 @@ class _SettlePhase:
     def look(self) -> None:
         """Let each service go on with its healing, and note those that have settled."""
         now = self._world.now
+        self._start_stopped_servers()
         processes = self._processes()
         for name in tuple(self.deadlines):
             if detail := self._waiting[name].look():
@@ -124,6 +139,14 @@ class _SettlePhase:
             self._measure_at = now + BACKLOG_GRID
             for name, deadline in self.deadlines.items():
                 deadline.observe(self._checking[name].backlog(self._world, name), now)
+
+    def _start_stopped_servers(self) -> None:
+        """Undo each shutdown that has completed only after the healing. The server would otherwise stay down."""
+        for service, name in tuple(self._stopping):
+            node = self._world.node(name)
+            if node.up and service not in node.machines:
+                self._stopping.remove((service, name))
+                self._session.do(f"start {service} on {name}", where="the settle phase")
 
     def _processes(self) -> list[tuple[int, bool]]:
         """What changes when a node is restarted."""
