@@ -20,10 +20,7 @@ from playground.systems.broker.topic_settings import TopicSettings
 USUAL_FACTOR = 3
 USUAL_MINIMUM = 2
 """No cure lowers min.insync.replicas further, since an acknowledged record could then have a single copy."""
-UNRELIABLE_REFRESH = (
-    "A shorter metadata.max.age.ms is no guarantee: a consumer that is connected only to an isolated broker can stall "
-    "until the isolation ends."
-)
+UNRELIABLE_REFRESH = "An isolation can still stall a consumer."
 
 
 class TooFewBrokers(Exception):
