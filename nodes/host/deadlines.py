@@ -70,6 +70,12 @@ class NodeDeadlines:
         return any(expired)
 
 
+def can_follow_node_clocks() -> bool:
+    """Return whether the running Trio has the private names that `follow_node_clocks` needs."""
+    runner = getattr(SCHEDULER.get("GLOBAL_RUN_CONTEXT"), "runner", None)
+    return hasattr(runner, "deadlines")
+
+
 def follow_node_clocks(clock: SteppingClock) -> None:
     """Let deadlines follow the clocks of nodes for the rest of this run of Trio."""
     runner = SCHEDULER["GLOBAL_RUN_CONTEXT"].runner

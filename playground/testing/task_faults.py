@@ -8,6 +8,7 @@ from contextlib import contextmanager
 
 from nodes.faults import DiskFault, Fault, LyingDisk, MendDisk, Skew, When
 from nodes.host import Host
+from nodes.host.deadlines import can_follow_node_clocks
 from playground.cluster import Session
 from playground.config import programs_of
 from playground.io import BadInput, write_duration
@@ -41,7 +42,12 @@ class TaskFaults:
             self._session.check_fault = None
 
     def check_new_task(self, name: str) -> None:
-        """Raise BadInput if the node has a fault that would miss a task."""
+        """Raise BadInput if the node has a fault that would miss a task, or if this version of Trio cannot host one."""
+        if not can_follow_node_clocks():
+            from playground.usercode.hosts.program import TESTED_TRIO
+
+            raise BadInput(f"this version of Trio cannot give a node's tasks their own clock; {TESTED_TRIO}")
+
         node = self._session.world.node(name)
         if name in self._skews and node.clock.wall_offset:
             self._reject_if_missed(self._skews[name])

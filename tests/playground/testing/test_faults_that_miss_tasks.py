@@ -58,3 +58,9 @@ async def test_the_clusters_sleep_follows_the_clock_of_its_task(cluster: Cluster
     await cluster.do("at 5s drift n1 +250000ppm")
     await cluster.sleep(6)
     assert ended == [9]
+
+
+async def test_a_trio_without_the_private_names_is_rejected_with_a_version_that_works(cluster: Cluster, monkeypatch):
+    monkeypatch.setattr("nodes.host.deadlines.SCHEDULER", {})
+    with pytest.raises(BadInput, match="trio=="):
+        await cluster.spawn("n1", trio.sleep_forever)
