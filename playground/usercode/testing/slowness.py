@@ -14,7 +14,7 @@ from nodes.observation import Observation, Turn
 from nodes.world import World
 from playground.checks import Evidence, Remark
 from playground.experiments.sweeps import span
-from playground.io import OUT_OF_TIME, TimeIsUp, brief, with_deadline
+from playground.io import OUT_OF_TIME, Mask, TimeIsUp, brief, with_deadline
 from playground.model.catalogue import PROGRAM
 from playground.nemesis import Lives
 from playground.runner import Run
@@ -54,6 +54,7 @@ class Profile:
         self._allowed = seconds
         self.streaks = Streaks(ends)
         self._lives = Lives[Activity](world, PROGRAM)
+        self._mask = Mask()
         self._since = monotonic()
         self._seconds: dict[str, float] = {}
         self._events: dict[str, Counter[str]] = {}
@@ -65,7 +66,7 @@ class Profile:
         if seen.service == PROGRAM:
             self._lives.observe(seen)
             self.streaks.take(seen)
-        (kind, name) = _event_of(seen)
+        (kind, name) = _event_of(seen, self._mask)
         now = monotonic()
         self._seconds[kind] = self._seconds.get(kind, 0) + now - self._since
         self._events.setdefault(kind, Counter())[name] += 1
@@ -99,7 +100,7 @@ class Profile:
         return "", ""
 
 
-def _event_of(turn: Turn) -> tuple[str, str]:
+def _event_of(turn: Turn, mask: Mask) -> tuple[str, str]:
     """Its kind and its name. Messages that differ only in their numbers have one name."""
     event = turn.event
     if type(event) is TimerFired:
@@ -108,7 +109,7 @@ def _event_of(turn: Turn) -> tuple[str, str]:
     if type(event) is not Received:
         return OTHER, turn.node
     if isinstance(event.message, Data | Datagram):
-        return MESSAGE, re.sub(r"\d+", "N", brief(in_words(event.message.data, {}), 60))
+        return MESSAGE, re.sub(r"\d+", "N", brief(in_words(event.message.data, {}, mask), 60))
     if turn.service == PROGRAM:
         return STARTING if event.message == Durable(0, 0) else OTHER, turn.node
     return MESSAGE, brief(getattr(event.message, "type_name", type(event.message).__name__), 60)

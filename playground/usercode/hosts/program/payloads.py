@@ -23,9 +23,13 @@ GRPC_HEADER = 4
 LONGEST_HEADER = 10
 
 
-def in_words(data: bytes, protobufs: Mapping[bytes, str]) -> str:
-    """Empty for a message that only keeps a connection going. `protobufs` has the sender's messages as text."""
-    return Mask()(_as_text(data, protobufs))
+def in_words(data: bytes, protobufs: Mapping[bytes, str], mask: Mask | None = None) -> str:
+    """Empty for a message that only keeps a connection going. `protobufs` has the sender's messages as text.
+
+    A caller with many messages passes a `mask`, because creating one reads the whole environment.
+    """
+    mask = mask or Mask()
+    return mask(_as_text(data, protobufs))
 
 
 def _as_text(data: bytes, protobufs: Mapping[bytes, str]) -> str:

@@ -11,6 +11,7 @@ from typing import Any, NamedTuple
 from algorithms.machine import Received, Send
 from nodes.observation import Observation, Turn
 from nodes.world import World
+from playground.io import Mask
 from playground.nemesis import machine_on
 from playground.usercode.hosts.maelstrom import Writer, changes
 from playground.usercode.hosts.program import Data, Datagram, ProgramMachine, Steps, in_words
@@ -43,6 +44,7 @@ class Trace:
         self.events: list[TraceEvent] = []
         self._steps = Steps(world, self._take_step)
         self._writer = Writer({}, shows_keys=True)
+        self._mask = Mask()
         self._words: dict[tuple[str, bytes], str] = {}
         """By sender and content. Only the sender knows the fields of a protobuf, and it may die before the arrival."""
         self._variables: dict[tuple[str, int], dict[str, Any]] = {}
@@ -56,7 +58,7 @@ class Trace:
         protobufs = machine.activity.protobufs if isinstance(machine, ProgramMachine) else {}
         for effect in seen.effects:
             if type(effect) is Send and isinstance(packet := effect.message, Data | Datagram):
-                self._words[seen.node, packet.data] = in_words(packet.data, protobufs)
+                self._words[seen.node, packet.data] = in_words(packet.data, protobufs, self._mask)
         if type(event) is Received and isinstance(event.message, Data | Datagram):
             words = self._words.get((event.source, event.message.data))
             if words and seen.node in self._servers:
