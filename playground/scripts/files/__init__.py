@@ -30,7 +30,7 @@ lazy from .built_in import (
     lab_rules,
     source_of,
 )
-lazy from .chaos_script import WARM_UP, is_script, names_after, read_steps, without_comments
+lazy from .chaos_script import WARM_UP, is_script, names_after, names_at_end, read_steps, without_comments
 lazy from .compared_designs import (
     Alternatives,
     Design,

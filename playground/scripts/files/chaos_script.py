@@ -371,6 +371,14 @@ def has_valid_syntax(text: str) -> bool:
     return is_whole_header_line(text) or _is_step(step_text) or bool(_split_into_steps(step_text))
 
 
+def names_at_end(steps: Iterable[Step], spec: Spec) -> Names:
+    """Return the cluster's names plus those that the steps introduce."""
+    names = names_of(spec)
+    for step in steps:
+        names = names_after(step, names, spec)
+    return names
+
+
 def names_after(step: Step, names: Names, spec: Spec) -> Names:
     """Return `names` plus those that the step introduces. An `add node` without a name takes the next free one."""
     if isinstance(step, Let):

@@ -12,10 +12,10 @@ from typing import NamedTuple
 
 from algorithms.machine import counted
 from playground.io import BadInput
-from playground.language import Names, names_of, parse_step, write_command
+from playground.language import Names, parse_step, write_command
 from playground.migrations import migrate_step
 from playground.model import Step, commands_in, requests_in
-from playground.scripts.files import names_after
+from playground.scripts.files import names_after, names_at_end
 from playground.teaching.lessons.blocks import Written
 from playground.teaching.lessons.hand_in_text import without_formatting
 from playground.teaching.lessons.lesson import Goal, Lesson, Page
@@ -199,12 +199,9 @@ def _possible_steps(lines: Iterable[Written], lesson: Lesson, page: int) -> list
 
 def _names_on(lesson: Lesson, page: int) -> Names:
     """The names in the cluster of this page, with those that the lesson's own steps have given by then."""
-    spec = lesson.setup_of(page).spec
-    names = names_of(spec)
     earlier = _steps_of(lesson.pages[lesson.opening(page) : page])
-    for step in (*earlier, *(line.step for line in lesson.pages[page].preparation)):
-        names = names_after(step, names, spec)
-    return names
+    preparation = (line.step for line in lesson.pages[page].preparation)
+    return names_at_end((*earlier, *preparation), lesson.setup_of(page).spec)
 
 
 def _steps_of(pages: Iterable[Page]) -> Iterator[Step]:

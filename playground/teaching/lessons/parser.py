@@ -18,7 +18,7 @@ from playground.migrations import migrate_scenario, migrate_settings
 from playground.model import Condition, Let, Line, Spec, commands_in, reject_excess_traffic
 from playground.model.catalogue import OWN_CODE
 from playground.scripts.conditions import ConditionValidator
-from playground.scripts.files import names_after, read_chaos
+from playground.scripts.files import names_at_end, read_chaos
 from playground.system_api import planted_bug
 from playground.teaching.lessons import showing, tasks
 from playground.teaching.lessons.blocks import Block, Prose, front_matter, split_into_blocks
@@ -130,10 +130,8 @@ def _validation(runs: Sequence[tuple[Spec, Sequence[Line]]]) -> tasks.Validate:
     """Return the validation for the end of these runs. It accepts what only one has, such as a node of a `counter`."""
     scopes = []
     for spec, lines in runs:
-        names = names_of(spec)
-        for line in lines:
-            names = names_after(line.step, names, spec)
-        scopes.append((ConditionValidator(spec, [line.step for line in lines]), names.nodes))
+        steps = [line.step for line in lines]
+        scopes.append((ConditionValidator(spec, steps), names_at_end(steps, spec).nodes))
 
     def validate(condition: Condition) -> str:
         errors = [validator.error_in(condition, nodes) for validator, nodes in scopes]

@@ -1,15 +1,14 @@
 """Reads the questions of a script's captions, with the parser of the lessons' `predict` block."""
 
 from bisect import bisect_right
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from functools import partial
 from math import inf
 
 from playground.io import brief
-from playground.language import names_of
 from playground.model import Condition, Expect, Let, Show
 from playground.scripts.conditions import ConditionValidator
-from playground.scripts.files import Comment, Scenario, names_after
+from playground.scripts.files import Comment, Scenario, names_at_end
 from playground.teaching.lessons import Block, Place, Predict, Written, predict
 
 KIND = "predict"
@@ -17,14 +16,17 @@ KIND = "predict"
 
 def place_of(scenario: Scenario) -> Place:
     """Return the script's name for errors, and the names that its steps define."""
-    names = names_of(scenario.spec)
-    for line in scenario.lines:
-        names = names_after(line.step, names, scenario.spec)
-    return Place(scenario.where, names)
+    return Place(scenario.where, names_at_end((line.step for line in scenario.lines), scenario.spec))
 
 
 def questions_of(captions: Sequence[Comment], scenario: Scenario, place: Place) -> dict[int, Predict]:
     """Parse and validate the questions, by the lines of their captions. Raises BadInput with the line of an error."""
+    parse = question_parser(captions, scenario, place)
+    return {caption.line: parse(caption) for caption in captions if caption.question}
+
+
+def question_parser(captions: Sequence[Comment], scenario: Scenario, place: Place) -> Callable[[Comment], Predict]:
+    """Return a function that parses and validates the question of one of the captions, or raises BadInput."""
     validator = ConditionValidator(scenario.spec, [line.step for line in scenario.lines])
     defined_at = {line.step.name: line.number for line in reversed(scenario.lines) if isinstance(line.step, Let)}
     acting_lines = [
@@ -39,13 +41,11 @@ def questions_of(captions: Sequence[Comment], scenario: Scenario, place: Place) 
             return f'{error}; move its "let" above line {answered_at}, where the question is answered'
         return error
 
-    questions = {}
-    for caption in captions:
-        if caption.question:
-            answered_at = _first_below(_first_below(caption.line, acting_lines), caption_lines)
-            validate_there = partial(validate, answered_at=answered_at)
-            questions[caption.line] = predict(_block_of(caption, place), place, validate_there)
-    return questions
+    def parse(caption: Comment) -> Predict:
+        answered_at = _first_below(_first_below(caption.line, acting_lines), caption_lines)
+        return predict(_block_of(caption, place), place, partial(validate, answered_at=answered_at))
+
+    return parse
 
 
 def _first_below(line: float, lines: Sequence[int]) -> float:

@@ -2,7 +2,7 @@
 
 from playground.io import BadInput
 from playground.scripts.files import commentary_of, script_scenario
-from playground.teaching.walkthroughs.questions import place_of, questions_of
+from playground.teaching.walkthroughs.questions import place_of, question_parser
 
 
 def without_unanswerable_questions(script: str) -> tuple[str, int]:
@@ -11,17 +11,16 @@ def without_unanswerable_questions(script: str) -> tuple[str, int]:
     if not any(caption.question for caption in captions):
         return script, 0
     scenario = script_scenario(script, "the saved script", "save")
-    place = place_of(scenario)
+    parse = question_parser(captions, scenario, place_of(scenario))
 
     rejected = []
-    for asking in captions:
-        if not asking.question:
+    for caption in captions:
+        if not caption.question:
             continue
-        with_one_question = [caption if caption is asking else caption._replace(question=()) for caption in captions]
         try:
-            questions_of(with_one_question, scenario, place)
+            parse(caption)
         except BadInput:
-            rejected.append(asking)
+            rejected.append(caption)
 
     removed_lines = {number for caption in rejected for number, _ in caption.question}
     lines = (line for number, line in enumerate(script.split("\n"), 1) if number not in removed_lines)
