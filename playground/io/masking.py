@@ -108,8 +108,7 @@ def withheld_line(line: str) -> str:
 def _withheld_argument(word: str) -> str:
     """Replace each secret of the environment with a reference. A short value may be there by chance, and stays."""
     for name, value in sorted(os.environ.items()):
-        is_inherited_secret = SECRET_NAME.search(name) and not name.startswith("PLAYGROUND_")
-        if is_inherited_secret and len(value) >= SHORTEST_MASKED and is_secret(name, value):
+        if _is_users_secret_name(name) and len(value) >= SHORTEST_MASKED and is_secret(name, value):
             word = re.sub(as_word(value), f"${name}", word)
     return word
 
@@ -117,7 +116,11 @@ def _withheld_argument(word: str) -> str:
 def secrets_in(word: str) -> list[str]:
     """Return the secret variables that an argument refers to, as `--token=$API_TOKEN` does."""
     names = (plain or braced for plain, braced in REFERENCE.findall(word))
-    return [name for name in names if SECRET_NAME.search(name) and not name.startswith("PLAYGROUND_")]
+    return [name for name in names if _is_users_secret_name(name)]
+
+
+def _is_users_secret_name(name: str) -> bool:
+    return bool(SECRET_NAME.search(name)) and not name.startswith("PLAYGROUND_")
 
 
 def with_secrets(word: str) -> str:

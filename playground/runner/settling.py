@@ -80,12 +80,11 @@ def _pending_shutdowns(session: Session) -> list[tuple[str, str]]:
     """Return the service and the node of each request to shut down one server that has no response yet."""
     answers = session.answers
     answers.copy_outcomes_from(session.world)
-    return [
-        (ask.service, name)
-        for request_id, ask in answers.requests.items()
-        if ask.service and answers.outcome(request_id) is None and verb_of(ask.request) == "shut down"
-        for name in names_in(nodes_of(ask.request))
-    ]
+    pending = []
+    for request_id, ask in answers.requests.items():
+        if ask.service and answers.outcome(request_id) is None and verb_of(ask.request) == "shut down":
+            pending += [(ask.service, name) for name in names_in(nodes_of(ask.request))]
+    return pending
 
 
 class _SettlePhase:

@@ -7,7 +7,7 @@ instead, which `same_state` helps to verify. `task_faults` rejects the faults th
 In the plugin, `trial` is one run of one test, and has no pytest hooks. `markers` turns a test's markers into a
 scenario, and `protocol` has pytest run it and shrinks a failure. `properties` gives each of Hypothesis's examples a
 trial, and `tracebacks` leaves the user's frames of an error. `served` is behind the fixtures for real clients.
-`other_plugins` keeps pytest-asyncio and anyio from running our tests, and `repeat_command` reruns one that has failed.
+`other_plugins` keeps pytest-asyncio and anyio from running our tests. `repeat_command` formats the line for a rerun.
 """
 
 # mypy: implicit-reexport

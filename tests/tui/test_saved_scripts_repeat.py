@@ -18,7 +18,6 @@ from playground.runner.run import Run
 from playground.scripts.files.scenario import load, read_file
 from tui.app import PlaygroundApp
 from tui.config import Config
-from tui.dialogs.waiting import Waiting
 from tui.live.pace import Pace
 from tui.live.runs import new_cluster_run, scenario_run
 from tui.screens.main import MainScreen
@@ -50,11 +49,6 @@ STEPS = (
     "expect up(n1) or up(n2)",
 )  # fmt: skip
 """The steps that the console does not have come from a script, which runs while the user acts."""
-
-
-@pytest.fixture(autouse=True)
-def _each_line_finishes_before_the_next(monkeypatch):
-    monkeypatch.setattr(Waiting, "after", 600.0)
 
 
 def drawn_run(draw):

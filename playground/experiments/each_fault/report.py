@@ -161,7 +161,8 @@ class FaultReport:
         yield from topic_sentences(survey.effects)
         if survey.failed:
             fault, run = next(iter(survey.failed.items()))
-            check = next(check for check in run.details.record.checks if check.name == failed_checks(run)[0])
+            name = failed_checks(run)[0]
+            check = next(check for check in run.details.record.checks if check.name == name)
             yield visible(f"{faults_in_words([fault], survey.tried)}: {complaint_of(check)}")
         if spared := survey.spared(Work.WRITES) or survey.spared(Work.READS):
             places = list(dict.fromkeys(fault.place for fault in spared))

@@ -173,7 +173,7 @@ def _variables(node: str, spec: Spec, ports: dict[int, tuple[str, Adapter]]) -> 
 
 
 def _given_variables(launch: Launch, settings: ServerSettings, spec: Spec) -> Iterator[str]:
-    """Yield the user's variables with their values. A withheld value has yet to have its placeholders filled in."""
+    """Yield the user's variables with their values. The placeholders in a withheld value are filled in here."""
     entries = (*settings.env, *launch.variables)
     assigned = [entry.partition("=")[0] for entry in entries]
     # The arguments may need a secret too, whose absence is then reported in the same way.

@@ -67,7 +67,7 @@ class LineReader:
             line = line[: call.start()]
         for kind, pattern in self._of_things if line and not is_traceback else ():
             # A line that names a record twice has still processed it only once.
-            matches = (each for each in pattern.finditer(self._printed(pattern, line)) if each[0])
+            matches = (match for match in pattern.finditer(self._printed(pattern, line)) if match[0])
             yield from dict.fromkeys(self._statement(kind, match, level) for match in matches)
         if self._applied and not is_traceback and (match := self._applied.search(self._printed(self._applied, line))):
             named = match.re.groupindex
