@@ -598,7 +598,7 @@ async def _show(app: PlaygroundApp, ending: Ending) -> int:
         if app.failure is not None:
             raise app.failure
     except BaseException:
-        _print_if_possible(_save_on_exit(app))
+        _print_if_possible(_save_on_exit(app, has_crashed=True))
         raise
 
     if ending.number:  # This is the number of the signal, or 0 if there was none.
@@ -609,11 +609,11 @@ async def _show(app: PlaygroundApp, ending: Ending) -> int:
     return app.return_code or 0
 
 
-def _save_on_exit(app: PlaygroundApp) -> str:
+def _save_on_exit(app: PlaygroundApp, has_crashed: bool = False) -> str:
     """Save a lesson's progress, the run and all unsaved notes, and return where they are."""
     farewell = app.main.farewell()
     announce = partial(_print_if_possible, "Saving... To skip this, press Ctrl+C twice.")
-    files = app.main.tools.saving.on_quitting(not app.main.tools.irreplaceable, announce)
+    files = app.main.tools.saving.on_quitting(not app.main.tools.irreplaceable, announce, has_crashed)
     return "\n".join(filter(None, (farewell, files)))
 
 

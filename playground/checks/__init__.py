@@ -26,7 +26,7 @@ lazy from .evidence import (
     heard,
     leaders,
 )
-lazy from .findings import Excuse, Findings
+lazy from .findings import Excuse, FailedCheck, Findings
 lazy from .general.disks import Held
 lazy from .harm import EXAMPLE_STAYS, TRACED_KEY, Harm, StaleRead, TracedLoss
 lazy from .histories import edn
@@ -45,7 +45,7 @@ lazy from .histories.history import (
     Value,
     without_result,
 )
-lazy from .histories.lines import write_histories, write_lines
+lazy from .histories.lines import write_event, write_histories, write_lines
 lazy from .histories.reader import History, read_history
 lazy from .histories.stores import StoreFacts, history_in, stated_beside
 lazy from .histories.values import BadLine, plain

@@ -20,6 +20,19 @@ class Excuse(NamedTuple):
     leads: tuple[Lead, ...]
 
 
+class FailedCheck(str):
+    """The sentence with which a watcher reports a violation. A recording stores the `result` behind it."""
+
+    result: CheckResult
+
+    @classmethod
+    def of(cls, result: CheckResult, violation: object) -> FailedCheck:
+        """Create the sentence from the check's name and the text of the `violation`."""
+        sentence = cls(f"{result.name}: {violation}")
+        sentence.result = result
+        return sentence
+
+
 class Findings:
     """A collection of violations (findings), grouped by check. If it has a `world`, a finding without a timestamp gets
     the current simulated time.
@@ -83,7 +96,7 @@ class Findings:
 
     def sentences(self) -> tuple[str, ...]:
         """The first finding of each check."""
-        return tuple(f"{check}: {kept[0]}" for check, kept in self._found.items())
+        return tuple(FailedCheck.of(self.result(check, ""), kept[0]) for check, kept in self._found.items())
 
     def result(self, check: str, fine: str) -> CheckResult:
         """The verdict; `fine` is its text if there are no findings."""

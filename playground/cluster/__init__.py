@@ -9,6 +9,7 @@ Start with `session`. Nothing here imports a system, or knows what a scenario ex
 
 # mypy: implicit-reexport
 lazy from . import event_log
+lazy from .checkpoints import Checkpoints
 lazy from .commands.add_and_remove_nodes import (
     add_everywhere,
     adds_node,
@@ -76,9 +77,8 @@ lazy from .digest import Digest, without_notes
 lazy from .failure import EXCEPTION, Crash, CrashHandler, crash_handler, how_to_see
 lazy from .file_access import reads_a_file, require_files
 lazy from .origin import (
-    MOST_CHECKPOINTS,
-    PREFIX,
-    Checkpoint,
+    MOST_KEPT,
+    Accepted,
     Instant,
     Origin,
     PackedLines,
@@ -87,6 +87,7 @@ lazy from .origin import (
     SavedScript,
     Verdict,
 )
+lazy from .packing import Piece, joined
 lazy from .probe import Probe
 lazy from .recording import FORMAT, Intervention, Name, Recording, RunRecord, StoredRun, Unplayable, read, save
 lazy from .requests import Answers, comparable, reason_of

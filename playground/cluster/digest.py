@@ -8,14 +8,21 @@ identifies a run only within one release.
 from __future__ import annotations
 
 import hashlib
+from typing import Any
 
 from msgspec.msgpack import Encoder
 
-from algorithms.machine import Note
+from algorithms.machine import Note, Record
 from nodes.observation import Observation, Turn
 
 BATCH = 128
 """The number of observations that are encoded together. Between two turns the encoder would find the caches cold."""
+
+
+class _HashState(Record, frozen=True):
+    """A hash that is never updated. It cannot be pickled, but a keyframe only refers to records."""
+
+    hash: Any
 
 
 class Digest:
@@ -27,6 +34,14 @@ class Digest:
         self._encode = Encoder().encode_into
         self._buffer = bytearray()
         self._batch: list[Observation] = []
+
+    def __getstate__(self) -> _HashState:
+        self._flush()
+        return _HashState(self._hash.copy())
+
+    def __setstate__(self, state: _HashState) -> None:
+        Digest.__init__(self)
+        self._hash = state.hash.copy()
 
     def observe(self, observation: Observation) -> None:
         self._batch.append(observation)

@@ -12,6 +12,8 @@ from msgspec import Meta, Struct
 from msgspec.structs import replace
 
 from playground.io import MB, Release, unpack
+from playground.language import parse_condition
+from playground.model import Condition
 
 MOST_KEPT = 8 * MB
 """Bytes that a recording keeps of each of the history, the event log and the report, before compression."""
@@ -76,24 +78,41 @@ class PackedLines(Struct, frozen=True):
     @classmethod
     def of(cls, lines: Sequence[bytes], wanted: int = 0) -> PackedLines:
         """As many successive lines as fit, around the one at the place `wanted`. Each has its line ending."""
-        first = wanted
-        last = wanted
-        room = MOST_KEPT // 2
-        while first > 0 and len(lines[first - 1]) <= room:
-            first -= 1
-            room -= len(lines[first])
-        room += MOST_KEPT // 2
-        while last < len(lines) and len(lines[last]) <= room:
-            room -= len(lines[last])
-            last += 1
-        while first > 0 and len(lines[first - 1]) <= room:
-            first -= 1
-            room -= len(lines[first])
-        return cls(b64encode(zlib.compress(b"".join(lines[first:last]))).decode(), len(lines) - (last - first))
+        kept = range_that_fits([len(line) for line in lines], wanted)
+        return cls(b64encode(zlib.compress(b"".join(lines[kept.start : kept.stop]))).decode(), len(lines) - len(kept))
 
     def content(self, what: str) -> bytes:
         """The lines. Raises BadInput, in which they are called `what`."""
         return unpack(lambda: b64decode(self.zlib), MOST_KEPT, what)
+
+
+def range_that_fits(sizes: Sequence[int], wanted: int) -> range:
+    """Return the places of as many successive items as fit into `MOST_KEPT`, around the place `wanted`."""
+    first = wanted
+    last = wanted
+    room = MOST_KEPT // 2
+    while first > 0 and sizes[first - 1] <= room:
+        first -= 1
+        room -= sizes[first]
+    room += MOST_KEPT // 2
+    while last < len(sizes) and sizes[last] <= room:
+        room -= sizes[last]
+        last += 1
+    while first > 0 and sizes[first - 1] <= room:
+        first -= 1
+        room -= sizes[first]
+    return range(first, last)
+
+
+class Accepted(Struct, frozen=True, omit_defaults=True):
+    """The failures that a run's scenario accepts: the checks that may fail, and the conditions that it requires."""
+
+    may_fail: tuple[str, ...] = ()
+    conditions: tuple[str, ...] = ()
+
+    def parsed_conditions(self) -> tuple[Condition, ...]:
+        """Parse the conditions. Raises BadInput."""
+        return tuple(parse_condition(text, "the recording") for text in self.conditions)
 
 
 class Origin(Struct, frozen=True, omit_defaults=True):
@@ -122,6 +141,8 @@ class Origin(Struct, frozen=True, omit_defaults=True):
     """One line: the report that `playground run --json` writes."""
     notes: tuple[SavedNote, ...] = ()
     script: SavedScript | None = None
+    unchecked: Accepted | None = None
+    """Set if the verdict is that of the dashboard's live checks. It has what the final checks of a replay need."""
 
     @property
     def digest(self) -> str:

@@ -33,7 +33,7 @@ from playground.model import ClientSpec, Command, ServiceSpec, Spec, is_socket_l
 from playground.system_api import planted_now, system_of
 
 FORMAT = "cluster-playground recording"
-VERSION = 14
+VERSION = 15
 """The version of the format. Increment it whenever an older playground would misread a file."""
 
 

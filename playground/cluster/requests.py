@@ -63,6 +63,11 @@ class Answers:
         """The outcome of this request; None while it is in progress."""
         return self._ended.get(request_id)
 
+    @property
+    def has_pending(self) -> bool:
+        """Whether a request had no outcome when they were last copied from the world."""
+        return bool(self._open)
+
     def ids_by_place(self) -> dict[int, int]:
         """The id of each request, by the number of the intervention that sent it."""
         return {place: request_id for request_id, place in self._places.items()}

@@ -13,4 +13,13 @@ lazy from .determinism import FirstRun
 lazy from .event_report import first_violation, story_of, trouble_behind, unmet_calls, what_led, with_evidence
 lazy from .replicas import LATEST, KeyState, Replicas
 lazy from .stopping import Step, stop_at_breakpoints, stop_in_run, stop_in_story
-lazy from .violations import VIOLATION, checked, choose, expectations_of, fatal_moment, violation, without_allowances
+lazy from .violations import (
+    VIOLATION,
+    accepted_by,
+    checked,
+    choose,
+    expectations_of,
+    fatal_moment,
+    violation,
+    without_allowances,
+)

@@ -148,8 +148,7 @@ def replayed(recording: Recording, until: int, given: str = "") -> RunLog:
     """The event log of a run that nobody has logged, up to the instant `until`."""
     log = RunLog(recording.spec.services)
     session = Session(recording.spec, recording.seed, (log,), given)
-    log.commands = session.interventions
-    log.world = session.world
+    log.follow(session)
     play_again(session, recording, until)
     return log
 

@@ -22,9 +22,18 @@ def expectations_of(run: Recording | Scenario, origin: Origin | None = None) -> 
     """What the run's checks may do without failing it. A recording has that from the `origin` in its file."""
     if isinstance(run, Scenario):
         return expectations_for_replay(run)
+    if origin is not None and (accepted := accepted_by(origin)) is not None:
+        return accepted
     saved = origin.checks if origin is not None else ()
     fails, may_fail = (tuple(check.name for check in saved if check.expected == kind) for kind in ("fail", "either"))
     return Expectations(fails=fails, may_fail=may_fail)
+
+
+def accepted_by(origin: Origin) -> Expectations | None:
+    """Return what the final checks must accept, if a record has only the live checks. Raises BadInput."""
+    if origin.unchecked is None:
+        return None
+    return Expectations(may_fail=origin.unchecked.may_fail, conditions=origin.unchecked.parsed_conditions())
 
 
 def checked(run: Recording | Scenario, expect: Expectations = NO_EXPECTATIONS) -> Run:

@@ -63,11 +63,15 @@ class Ending(NamedTuple):
             took = recording.until - last_step
             expect = replace(expect, settle=took if LIVENESS in failed else took + expect.settle)
             recording = recording.first(origin.settles_from).up_to(last_step)
+        allowed = tuple(check.name for check in origin.checks if check.expected == "either")
+        if origin.unchecked is not None:
+            allowed += origin.unchecked.may_fail
+            expect = replace(expect, conditions=origin.unchecked.parsed_conditions())
         return cls(
             scenario=replace(scenario, expect=expect),
             recording=recording,
             unmet=(failed[STEPS],) if STEPS in failed else (),
-            allowed=tuple(check.name for check in origin.checks if check.expected == "either"),
+            allowed=allowed,
         )
 
     def without_point(self) -> Ending:

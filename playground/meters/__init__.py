@@ -19,9 +19,16 @@ Start with `recorder`, then read `meter`.
 lazy from .balance import BalanceMeter
 lazy from .meter import ServiceMeter
 lazy from .recorder.base import Recorder
-lazy from .recorder.full import LOOK, CheckedService, DeferredRecorder, FullRecorder, full_recorder_of, has_failed
+lazy from .recorder.full import (
+    LOOK,
+    DeferredRecorder,
+    FullRecorder,
+    assume_presets,
+    full_recorder_of,
+    has_failed,
+)
 lazy from .recorder.live import LiveRecorder, LiveService
 lazy from .recorder.second_run import SecondRun, breaks_something, second_run
-lazy from .recorder.statistics import Statistics, latencies, unserved
+lazy from .recorder.statistics import OperationTotals, Statistics, latencies, leaders_of, unserved
 lazy from .recorder.traffic import Traffic
 lazy from .recovery import kinds_of_work

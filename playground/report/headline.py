@@ -70,6 +70,8 @@ def headline_sentences(result: RunRecord, results: Results | None) -> list[str]:
     if broken := broken_checks(result):
         verb = "expects" if any(check.expected == "fail" for check in broken) else "allows"
         verdict = f"A guarantee was broken, as the scenario {verb}."
+    elif not result.checks:  # The record of a live run has only the checks that have failed.
+        return sentences
     elif any(service.lost_writes for service in services):
         verdict = "The scenario accepts that loss."
     elif result.excused:

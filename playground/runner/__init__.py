@@ -4,6 +4,7 @@
     expectations    which checks a scenario allows to fail, and how long it waits for recovery
     settling        the last phase: all faults are healed, and every service must make progress
     shortcuts       what the runs of a comparison may leave out
+    recording_only  runs a scenario without checkers and meters, for its recording
     evidence        whether a run has seen enough for a pass
     background      the services that a brief report leaves out
     account         the part of the record with the setup, the typed requests and what the steps confirmed
@@ -17,7 +18,7 @@ Start with `run`.
 """
 
 # mypy: implicit-reexport
-lazy from .account import setup_of
+lazy from .account import account_of, setup_of
 lazy from .assumptions import CLIENT_LINKS, first_of_each_topic
 lazy from .background import in_background
 lazy from .evidence import (
@@ -31,7 +32,8 @@ lazy from .evidence import (
 )
 lazy from .expectations import check_names, expectations_for_replay, expected, refuse_unknown_checks
 lazy from .leaving_out import Rerun, repeat_on_existing_nodes
-lazy from .run import Run, has_overview, is_simulated, played
-lazy from .shortcuts import may_end_early, may_lose_writes, needs_invariants
+lazy from .recording_only import recording_of
+lazy from .run import Run, client_warnings, has_overview, is_fault, is_simulated, played, sections_of
+lazy from .shortcuts import exposes_loss, may_end_early, may_lose_writes, needs_invariants
 lazy from .suspects import with_suspects_tested
 lazy from .weaknesses import reports_loss

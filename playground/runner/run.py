@@ -28,7 +28,7 @@ from playground.cluster import Digest, Intervention, Recording, Session, StepWar
 from playground.config import cluster_line, short_timeouts
 from playground.io import BadInput
 from playground.language import parse
-from playground.meters import CheckedService, FullRecorder, Statistics, unserved
+from playground.meters import FullRecorder, OperationTotals, Statistics, leaders_of, unserved
 from playground.model import Claim, Line, Spec, is_wire_line, readers_of_input
 from playground.model.catalogue import HOSTS
 from playground.nemesis import AT_THE_BUDGET
@@ -37,12 +37,10 @@ from playground.record import (
     STEPS,
     DesignFinding,
     Experience,
-    LeaderTerm,
     Overview,
     ReportBlock,
     RunRecord,
     ServiceFigures,
-    Stats,
 )
 from playground.runner.accepted_losses import accepts_loss
 from playground.runner.account import account_of, setup_of
@@ -365,21 +363,21 @@ class Run(FullRecorder):
             messages=world.messages,
             virtual_time=world.now,
             checks=checks,
-            stats=self._stats(),
-            leaders=self._leaders(),
+            stats=self._statistics.stats(self, OperationTotals.of(self.operations)),
+            leaders=leaders_of(self.session),
             because=scenario.expect.because,
             interrupted=interrupted,
             typed=scenario.typed,
             given=self.given,
-            sections=self._sections(),
+            sections=sections_of(self.session),
             shown=self._report_blocks(figures),
             files=self.session.remarks(),
             not_done=self._script.not_done(),
             warnings=(*self.session.remarks(warnings=True), *client_warnings(self.session)),
             drawn=swarm_lines,
             sometimes=self._sometimes(),
-            faults=tuple(filter(_is_fault, commands)),
-            requests=tuple(filterfalse(_is_fault, commands)),
+            faults=tuple(filter(is_fault, commands)),
+            requests=tuple(filterfalse(is_fault, commands)),
             has_random_faults=scenario.chaos is not None,
             unserved=unserved(figures.values(), self.operations, self.until),
             overview=overview,
@@ -500,15 +498,6 @@ class Run(FullRecorder):
             blocks.append(scoreboard(self._tallies, figures, self._now, self.session.timelines))
         return tuple(blocks)
 
-    def _sections(self) -> tuple[Section, ...]:
-        """Collect the sections that the systems add to the report."""
-        sections = [self._section_of(service) for service in self._checked]
-        return tuple(section for section in sections if section is not None)
-
-    def _section_of(self, service: CheckedService) -> Section | None:
-        ledger = self.session.ledgers.get(service.name)
-        return service.kind.inspection.section(self.session.world, service.name, ledger)
-
     def _sometimes(self) -> tuple[tuple[str, bool], ...]:
         """List the situations that should occur in some runs, each with whether it occurred in this one.
 
@@ -524,30 +513,6 @@ class Run(FullRecorder):
         if used_its_budget is not None:
             situations.append((AT_THE_BUDGET, used_its_budget))
         return tuple(situations)
-
-    def _leaders(self) -> tuple[LeaderTerm, ...]:
-        """List the leaders of the first service whose servers have roles."""
-        services = [service for service in self._checked if service.kind.inspection.roles]
-        if not services:
-            return ()
-        timeline = self.session.timelines[services[0].name]
-        if not timeline.kind.lists_leaders:
-            return ()
-        return tuple(LeaderTerm(leader.since, leader.term, leader.node) for leader in timeline.elected)
-
-    def _stats(self) -> Stats:
-        """Compute the statistics of the whole run, with the longest outage and the longest wait of any service."""
-        meters = [service.meter for service in self.services.values()]
-        outage_lengths: list[int] = []
-        for meter in meters:
-            outages = meter.outages.all(self._now)
-            # An outage that starts with the probes of the settle phase would only measure the servers' boot time.
-            outage_lengths += [outage.length for outage in outages if outage.since < self.until]
-
-        longest_outage = max(outage_lengths, default=0)
-        longest_wait = max((meter.longest_plain_wait(self._now) for meter in meters), default=0)
-        messages = self.session.world.messages
-        return self._statistics.stats(messages, self.operations, longest_outage, self._leaders(), longest_wait)
 
     def _was_idle(self) -> bool:
         """Return whether no client began a request before the settle phase."""
@@ -595,7 +560,7 @@ def has_overview(scenario: Scenario) -> bool:
     return is_simulated(spec) and (len(spec.services) > 1 or spec.script_rules)
 
 
-def _is_fault(command: Intervention) -> bool:
+def is_fault(command: Intervention) -> bool:
     """Return whether a command injects a fault, as opposed to being an ordinary client request."""
     return not command.is_request or is_wire_line(command.text)
 
@@ -627,6 +592,15 @@ def _validate_input_file(scenario: Scenario, input_path: str) -> None:
                 reader.check_input(input_path)
     if not has_reader:
         raise BadInput(f'{scenario.name} does not store a file; --input is for scenarios with "file put input"')
+
+
+def sections_of(session: Session) -> tuple[Section, ...]:
+    """Collect the sections that the systems add to the report."""
+    sections = []
+    for service in session.spec.services:
+        inspection = session.system(service.name).inspection
+        sections.append(inspection.section(session.world, service.name, session.ledgers.get(service.name)))
+    return tuple(section for section in sections if section is not None)
 
 
 def client_warnings(session: Session) -> Iterator[str]:

@@ -1,13 +1,13 @@
 """What the runs of a comparison may leave out without changing its result. Times are microseconds."""
 
-from collections.abc import Hashable, Iterator, Mapping
+from collections.abc import Hashable, Iterator, Mapping, Sequence
 
 from algorithms.units import SECOND
 from playground.checks import INVARIANTS, LINEARIZABLE
 from playground.cluster import Session
 from playground.health import LONG_WAIT_FACTOR
 from playground.meters import ServiceMeter
-from playground.model import commands_in
+from playground.model import Command, Spec, commands_in
 from playground.model.catalogue import IMITATIONS
 from playground.record import HARMS
 from playground.runner.weaknesses import reports_loss, weaknesses_of
@@ -32,9 +32,16 @@ def needs_invariants(scenario: Scenario) -> bool:
 
 
 def _weaknesses(scenario: Scenario) -> Iterator[tuple[str, Weakness]]:
-    """The weaknesses that its steps can expose, by service. Some need evidence that only a power loss leaves."""
-    commands = [command for line in scenario.lines for command in commands_in(line.step)]
-    for service, weakness in weaknesses_of(scenario.spec, commands):
+    return _exposed(scenario.spec, _commands_of(scenario))
+
+
+def _commands_of(scenario: Scenario) -> list[Command]:
+    return [command for line in scenario.lines for command in commands_in(line.step)]
+
+
+def _exposed(spec: Spec, commands: Sequence[Command]) -> Iterator[tuple[str, Weakness]]:
+    """The weaknesses that the commands can expose, by service. Some need evidence that only a power loss leaves."""
+    for service, weakness in weaknesses_of(spec, commands):
         if not weakness.needs_evidence or injects(commands, "power-loss"):
             yield service, weakness
 
@@ -45,9 +52,14 @@ def _checks(weakness: Weakness) -> set[str]:
 
 def may_lose_writes(scenario: Scenario) -> bool:
     """Whether its settings or its steps expose a weakness that can lose acknowledged writes."""
-    for service, weakness in _weaknesses(scenario):
+    return exposes_loss(scenario.spec, _commands_of(scenario))
+
+
+def exposes_loss(spec: Spec, commands: Sequence[Command]) -> bool:
+    """Whether these settings or commands expose a weakness that can lose acknowledged writes."""
+    for service, weakness in _exposed(spec, commands):
         has_small_quorums = not weakness.checks  # Only such a weakness breaks no check until a write is lost.
-        if has_small_quorums or any(reports_loss(name, service, scenario.spec) for name in weakness.checks):
+        if has_small_quorums or any(reports_loss(name, service, spec) for name in weakness.checks):
             return True
     return False
 

@@ -50,7 +50,7 @@ class Watcher(Protocol):
 
     @property
     def violations(self) -> Sequence[object]:
-        """The violations in order; `str` gives a sentence."""
+        """The violations in order. `str` gives a sentence, and the optional attribute `result` the failed check."""
 
     def observe(self, observation: Observation) -> None:
         """Take one observation."""

@@ -19,6 +19,7 @@ from tui.dialogs.waiting import Waiting
 from tui.drawing.stylesheet import QuickStylesheet
 from tui.screens.lesson_keys import LessonControl
 from tui.screens.lesson_typing import CommandTyping
+from tui.screens.saving import Saving
 
 
 @pytest.fixture(autouse=True)
@@ -35,6 +36,7 @@ def _nothing_depends_on_real_time(request: pytest.FixtureRequest, monkeypatch: p
     """Only the monkey, which expects no answer, gets the screen as people do."""
     if request.path.name != "test_monkey.py":
         monkeypatch.setattr(Waiting, "after", 600.0)
+        monkeypatch.setattr(Saving, "max_trial_wait", 600.0)
         monkeypatch.setattr(Background, "max_blocking_time", 600.0)
         monkeypatch.setattr(LessonControl, "reaction_time", 0.0)
         monkeypatch.setattr(CommandTyping, "max_blocking_time", 0.0)

@@ -20,8 +20,9 @@ from algorithms.machine import Asked, Record
 from nodes.faults import Kill, Pause, PowerLoss
 from nodes.observation import Crashed, Injected, Lost, Observation, Turn
 from nodes.world import World
-from playground.cluster import changes_nothing
+from playground.cluster import Session, changes_nothing
 from playground.cluster.event_log import EventLog, Selection, is_routine, join
+from playground.live_report import RunArchive
 from playground.model import LogLine, ServiceSpec, Sort, Spec
 from tui.capture.changes import Changes
 from tui.capture.log_excerpt import LogExcerpt
@@ -76,18 +77,32 @@ class ScreenLog(EventLog):
         self.tracer = WriteTracer({service.name: service.kind for service in services}, clients)
         """What has become of the user's writes in the replicated logs."""
 
+        self.archive: RunArchive | None = None
+        """What a recording stores of the run. Without it, saving has to replay the run."""
+
         self._workload_rules = {name: self.services[name].routine_under_load for name in busy}
         """For each busy service, the log rules that describe its normal work under load."""
         self._cached_excerpt: LogExcerpt | None = None
 
     @classmethod
-    def of(cls, spec: Spec) -> ScreenLog:
-        """Create the log for all services of a cluster."""
+    def of(cls, spec: Spec, is_archived: bool = False) -> ScreenLog:
+        """Create the log for all services of a cluster. A run that the user may save `is_archived`."""
         busy = tuple(service.name for service in spec.services if spec.work(service.name))
-        return cls(spec.services, spec.clients, busy)
+        log = cls(spec.services, spec.clients, busy)
+        if is_archived:
+            log.archive = RunArchive(spec)
+        return log
+
+    def follow(self, session: Session) -> None:
+        """Take the world and the commands of the session that is being observed."""
+        self.world = session.world
+        if self.archive is not None:
+            self.archive.follow(session)
 
     def __call__(self, seen: Observation) -> None:
         """Record one observation of the world."""
+        if self.archive is not None:
+            self.archive(seen)
         self.changes.observe(seen)
         if type(seen) is Turn:
             self.last_turns[seen.node, seen.service] = seen

@@ -40,7 +40,7 @@ from tui.input.completion import PLACES, TRAVEL
 from tui.input.key_commands import CannotNow, Choice
 from tui.live.live import LiveRun
 from tui.live.reloading import INTERVAL, ClassFile
-from tui.live.runs import run_at_moment
+from tui.live.runs import branch_with_settings, run_at_moment
 from tui.live.story import Remembered
 
 _AS_DECIDED = "--as-decided"
@@ -297,7 +297,7 @@ class Travel:
         settings = [word for word in words if word != _AS_DECIDED]
 
         run = self._run
-        replay = partial(run.branches.with_settings, run.session, settings or [""], as_decided, self._selection.service)
+        replay = partial(branch_with_settings, run, settings or [""], as_decided, self._selection.service)
         show_branch = partial(self.go_to_moment, run.now)
         return self._jobs.work_out("replaying the run with that setting", replay, show_branch)
 

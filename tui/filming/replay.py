@@ -36,11 +36,19 @@ class Replay(LiveRun):
     """
 
     def __init__(
-        self, spec: Spec, seed: int | str, observers: Iterable[Observer | Watch] = (), start: Keyframe | None = None
+        self,
+        spec: Spec,
+        seed: int | str,
+        observers: Iterable[Observer | Watch] = (),
+        start: Keyframe | None = None,
+        is_archived: bool = False,
     ) -> None:
-        """With `start`, it goes on from that keyframe of a live run, and has no other `observers`."""
+        """With `start`, it goes on from that keyframe of a live run, and has no other `observers`.
+
+        A replay `is_archived` if the dashboard may continue from its keyframes.
+        """
         if start is None:
-            log = ScreenLog.of(spec)
+            log = ScreenLog.of(spec, is_archived)
             super().__init__(Session(spec, seed, (*observers, log)), log, AUTOMATIC)
             return
         session, log, monitor = restore(start)

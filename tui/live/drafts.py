@@ -17,6 +17,7 @@ from playground.debugger.sharing import (
     depends_on_whole_run,
     history_of,
     in_order,
+    needs_trial,
     placed_steps,
     script_along,
 )
@@ -58,6 +59,8 @@ class Draft(NamedTuple):
     """Set if the draft must be `completed` with the captions or checks of a script."""
     steps: tuple[PlacedStep, ...] = ()
     """The script's steps that only read the cluster, once the draft is `completed`."""
+    has_all_outcomes: bool = False
+    """Whether every request has ended, and the recording states how."""
 
     @classmethod
     def of_branch(cls, run: LiveRun, branch: Branch, tiles: tuple[str, ...]) -> Draft:
@@ -65,6 +68,8 @@ class Draft(NamedTuple):
         preface = run.branches.preface
         recording = _before_settling(recording_of(run, branch), branch)
         draft = cls(recording, tiles, tuple(branch.captions), preface, run.branches.scenario or preface.scenario)
+        is_shown = branch is run.branches.current and not run.is_past
+        draft = draft._replace(has_all_outcomes=is_shown and not run.session.answers.has_pending)
         scenario = preface.scenario
         if scenario is None or runs_user_code(recording.spec):
             return draft
@@ -86,19 +91,26 @@ class Draft(NamedTuple):
         commands = len(run.session.interventions)
         if any(note.at > run.now or note.commands > commands for note in branch.captions):
             return draft
-        return draft._replace(recording=run.session.recording())
+        recording = run.session.recording()
+        return draft._replace(recording=recording, has_all_outcomes=not run.session.answers.has_pending)
 
     @property
     def has_notes(self) -> bool:
         """Whether the completed draft will have captions."""
         return bool(self.captions or (self.source and self.source.upcoming))
 
+    @property
+    def needs_trial(self) -> bool:
+        """Whether only a run of its steps can tell what they must accept in order to pass."""
+        has_requests = any(command.is_request for command in self.recording.interventions)
+        return needs_trial(self.recording, has_pending_requests=has_requests and not self.has_all_outcomes)
+
     def completed(self) -> Draft:
         """Simulate the script, to add its checks and the captions that are still to come. Call this in a job."""
         source = self.source
         if source is None or not (source.is_unfinished or depends_on_whole_run(source.scenario)):
             return self
-        script, added = script_along(source.scenario, self.recording)
+        script, added = script_along(source.scenario, self.recording, stops_after_steps=not source.is_unfinished)
         script.play()
         draft = self._with_rest(source, script, added) if source.is_unfinished else self
         steps = placed_steps(source.scenario, script, draft.recording, draft.captions)
@@ -115,19 +127,23 @@ class Draft(NamedTuple):
         branch.captions += self.captions
         branch.upcoming += source.upcoming
         branch.extend_to(session)
-        return self._replace(recording=session.recording(), captions=tuple(branch.captions))
+        return self._replace(recording=session.recording(), captions=tuple(branch.captions), has_all_outcomes=False)
 
-    def as_file(self, path: str = "") -> DraftFile | None:
-        """Format the file at `path`. Without a path, format a script, or return None if none describes the cluster."""
+    def as_file(self, path: str = "", with_trial: bool = True) -> DraftFile | None:
+        """Format the file at `path`. Without a path, format a script, or return None if none describes the cluster.
+
+        Without a trial, nothing is simulated.
+        """
         from playground.debugger.sharing import as_file, script_of_run
         from playground.teaching.walkthroughs import without_unanswerable_questions
 
+        with_trial = with_trial and self.needs_trial
         scenario = self.preface.scenario
         inserts = in_order(scenario, self.captions, self.steps) if scenario and self.steps else self.captions
         if path:
-            text: str | None = as_file(self.recording, path, self.tiles, inserts, self.preface)
+            text: str | None = as_file(self.recording, path, self.tiles, inserts, self.preface, with_trial)
         else:
-            text = script_of_run(self.recording, self.tiles, inserts, self.preface)
+            text = script_of_run(self.recording, self.tiles, inserts, self.preface, with_trial)
         if text is None:
             return None
         if not is_script(text, path):

@@ -35,6 +35,7 @@ from playground.cluster import Session
 from playground.debugger.time_travel import NO_PAST, Branches, Chronicle, Journal, past_of
 from playground.health import Line, LineKind
 from playground.language import write_command
+from playground.live_report import ObservedRun
 from playground.meters import LiveRecorder
 from playground.model import Command
 from playground.narration import Monitor, NextStep
@@ -105,7 +106,7 @@ class LiveRun:
         self.session = session
         self.log = log
         """The run's event log. It has observed the session from the start."""
-        log.world = session.world
+        log.follow(session)
 
         if past_of(session) is NO_PAST:
             Journal(session)
@@ -163,6 +164,13 @@ class LiveRun:
     def recorder(self) -> LiveRecorder:
         """The meters of the session, and the watchers of its invariants."""
         return self.monitor.recorder
+
+    @property
+    def observed(self) -> ObservedRun | None:
+        """What a recording stores of the run so far; None if the log has no archive, or the run has failed."""
+        if self.log.archive is None or self.failure is not None:
+            return None
+        return ObservedRun(self.recorder, self.log.archive)
 
     @property
     def pace(self) -> Pace:
@@ -241,6 +249,7 @@ class LiveRun:
             branch.seen = Chronicle.of(self.monitor, self.now, self.results_since(0, self.monitor.services))
         if not self.is_past:
             branch.extend_to(self.session)
+            branch.observed = self.observed
             branch.violation = self.verdict.violation
 
     def _begin_keyframe(self) -> None:

@@ -15,6 +15,7 @@ replay. Its *finale* shows the description at the start and the result at the en
 from __future__ import annotations
 
 from collections import deque
+from collections.abc import Sequence
 
 from msgspec.structs import replace
 
@@ -45,6 +46,9 @@ The first step, a short replay and a longer jump leave no keyframe, because maki
 MAX_DIRECT_REPLAY = 2_000_000
 """The longest stretch after a keyframe that is replayed without the host, which is faster but handles no keys."""
 
+UNSEEN_KEYFRAME_INTERVAL = 2_000_000
+"""The distance between the keyframes of a branch that is simulated off the screen."""
+
 LONGEST_START = 10_000_000
 """The time after which a starting cluster is shown even if it is not ready."""
 
@@ -54,7 +58,7 @@ SET_UP = 1_900_000
 Its own steps follow a warm-up of one second, and a fault that `--set` adds comes at least a second after that.
 """
 
-_STARTUP_KEYFRAME_DELAY = 0.3
+_STARTUP_KEYFRAME_DELAY = 0.15
 """Real seconds by which a new cluster's keyframes are postponed."""
 
 
@@ -65,7 +69,7 @@ def new_cluster_run(
 
     With `defers_host`, the caller must run the world directly until `LiveRun.catch_up`, as `run_until_ready` does.
     """
-    log = ScreenLog.of(spec)
+    log = ScreenLog.of(spec, is_archived=True)
     return LiveRun(Session(spec, seed, (log,)), log, pace, paused=paused, defers_host=defers_host)
 
 
@@ -241,6 +245,30 @@ def _saved_end_time(scenario: Scenario) -> int:
             case _:
                 return 0
     return end
+
+
+def branch_with_settings(run: LiveRun, settings: Sequence[str], as_decided: bool, service: str) -> Branch:
+    """Add a branch that repeats the current one under other settings. Call this in a job. Raises BadInput.
+
+    It is observed like a run on the screen, so that neither showing it nor saving it has to simulate it again.
+    """
+    opened: list[LiveRun] = []
+
+    def open_session(spec: Spec, seed: int | str) -> Session:
+        opened.append(new_cluster_run(spec, seed, run.pace, defers_host=True))
+        return opened[0].session
+
+    repetition = run.branches.repetition(run.session, settings, as_decided, service, open_session=open_session)
+    (unseen,) = opened
+    unseen.branches.current.keyframes = repetition.keyframes
+    for at in range(UNSEEN_KEYFRAME_INTERVAL, repetition.end, UNSEEN_KEYFRAME_INTERVAL):
+        repetition.play_to(at)
+        unseen.save_keyframe()
+
+    branch = repetition.finish()
+    branch.observed = unseen.observed
+    run.branches.all.append(branch)
+    return branch
 
 
 def run_at_moment(run: LiveRun, at: int, branch: Branch | None = None) -> LiveRun:

@@ -44,7 +44,7 @@ class ServedRun(LiveRun):
     max_blocking_time = LONGEST_STALL
 
     def __init__(self, scenario: Scenario, binding: Binding) -> None:
-        log = ScreenLog.of(scenario.spec)
+        log = ScreenLog.of(scenario.spec, is_archived=True)
         self.checked_run = Run(scenario, observers=(log,))
         """The same run with all its checks, for the report in the end."""
         super().__init__(self.checked_run.session, log, REAL_TIME)

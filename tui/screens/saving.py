@@ -3,8 +3,12 @@
 A run leaves when another one replaces it, and on every exit. Each of its branches is then saved as a recording if the
 user has given a command, and each note that is in no file yet is saved in a script.
 
-A recording's recipe, script and notes are written immediately. The rest of its record and the scripts need a replay,
-which runs in a job so that no key is lost. The program finishes all these writes before it exits.
+A recording's recipe, script and notes are written first, and then the record that the dashboard has observed. Only a
+run that has crashed, or whose end has never been shown, needs a replay for that. Replays and scripts run in jobs, so
+that no key is lost. The program finishes all these writes before it exits.
+
+A script is first written as it was recorded. If its steps may need to accept a rejection or a loss, a *trial* then runs
+them and corrects the file. That takes as long as the run, so the exit does not wait for it.
 """
 
 from __future__ import annotations
@@ -35,10 +39,12 @@ from playground.io import (
     state_folder,
     this_release,
 )
+from playground.live_report import ObservedRun
 from playground.scripts.files import SCRIPT_SUFFIX, Expectations
 from tui.control.controls import Controls
 from tui.control.notes import format_note
 from tui.live.drafts import Draft, recording_of
+from tui.live.trials import Trial, end_trials, start_trial
 from tui.views.dashboard import DashboardView
 
 MARKDOWN_SUFFIXES = (".md", ".markdown")
@@ -49,6 +55,7 @@ class _Saved(NamedTuple):
 
     message: str = ""
     next_steps: tuple[str, ...] = ()
+    trial: Trial | None = None
 
 
 @dataclass(eq=False)
@@ -58,6 +65,8 @@ class _Write:
     work: Callable[[], _Saved]
     on_failure: Callable[[], list[str]] = list
     """Returns the lines to print after the error, if the last attempt fails."""
+    is_quick: bool = False
+    """Whether it simulates nothing. Then it reads a run that must not advance meanwhile."""
     saved: _Saved | None = None
     job: Job[_Saved] | None = None
 
@@ -66,6 +75,11 @@ class _Write:
         if self.saved is None:
             self.saved = self.work()
         return self.saved
+
+    @property
+    def needs_time(self) -> bool:
+        """Whether finishing it may keep the user waiting."""
+        return self.saved is None and not self.is_quick and not (self.job and self.job.has_ended())
 
     def start(self) -> Job[_Saved]:
         """Start an attempt in a job, unless one has been started."""
@@ -99,9 +113,14 @@ class _Writes:
 class Saving:
     """The controller that writes a screen's files. Its methods return the message for the user."""
 
+    max_trial_wait = 0.3
+    """Real seconds for which the exit waits for all trials."""
+
     def __init__(self, controls: Controls) -> None:
         self._controls = controls
         self._writes = _Writes()
+        self._has_crashed = False
+        """Whether an exception has ended the program. It may have left the observers in the middle of a turn."""
 
     def take_over(self, earlier: Saving) -> None:
         """Become responsible for the writes of the screen that this one replaces."""
@@ -140,12 +159,17 @@ class Saving:
 
         This also registers the write of the rest of the record.
         """
-        from playground.debugger.saved_runs import with_script
+        from playground.debugger.saved_runs import is_observed, with_script
 
-        source = self.source_of(branch or self._controls.run.branches.current)
-        origin = with_script(Origin(this_release()), source, recording)
+        run = self._controls.run
+        branch = branch or run.branches.current
+        origin = with_script(Origin(this_release()), self.source_of(branch), recording)
         path = keep_recording(recording, origin)
-        self._writes.results.setdefault(path, _Write(partial(_add_results, recording, origin, self.expectations())))
+
+        candidates = filter(None, (None if self._has_crashed else run.observed, branch.observed))
+        observed = next((candidate for candidate in candidates if is_observed(recording, candidate)), None)
+        work = partial(_add_results, path, recording, origin, self.expectations(), observed)
+        self._writes.results.setdefault(path, _Write(work, is_quick=observed is not None))
         return path
 
     # ------------------------------------------------------------ on request
@@ -157,6 +181,8 @@ class Saving:
         jobs = self._controls.jobs
         if runs_user_code(recording.spec):
             path = self.record(recording)
+            if self._writes.results[path].is_quick:
+                return self._writes.results[path].attempt().message
             doing = f"adding digests and events to the saved file {path}"
             return jobs.work_out(doing, self._writes.results[path].attempt, lambda done: done.message)
 
@@ -165,8 +191,11 @@ class Saving:
         except BadInput as reason:  # The script goes to another directory, which may be writable.
             return self._write_script(draft, None, suffix=f"; no recording: {reason}", instead=str(reason))
         message = self._write_script(draft, None, hint(f" (its recording: {path})", ""), hint(f"saved: {path}", ""))
-        job = self._writes.results[path].start()
-        downloaded = jobs.meanwhile("", job, lambda done: hint("", done.message))
+        write = self._writes.results[path]
+        if write.is_quick:
+            downloaded = hint("", write.attempt().message)
+        else:
+            downloaded = jobs.meanwhile("", write.start(), lambda done: hint("", done.message))
         return message or downloaded
 
     def save_as(self, output: Output) -> str:
@@ -186,7 +215,8 @@ class Saving:
 
         def work() -> _Saved:
             complete = draft.completed()
-            file = complete.as_file(output.path if output else "")
+            name = output.path if output else ""
+            file = complete.as_file(name, with_trial=IN_BROWSER)
             if file is None:
                 return _Saved(instead)
             text, is_walkthrough, omitted = file
@@ -202,12 +232,19 @@ class Saving:
             message = saved(path, message + suffix)
             if IN_BROWSER and captions:
                 message += " The button Share copies a link to its walkthrough."
-            return _Saved(message, (*_next_steps(path, is_walkthrough), *_reminder(path, omitted)))
+            next_steps = (*_next_steps(path, is_walkthrough), *_reminder(path, omitted))
+            return _Saved(message, next_steps, start_trial(complete, name, path, text))
 
         # The exit must not repeat a failed request, since the user may have chosen another name by then.
         job = Job(work)
         self._writes.scripts.append(_Write(job.result, job=job))
-        return self._controls.jobs.meanwhile("saving ...", job, lambda done: done.message)
+        return self._controls.jobs.meanwhile("saving ...", job, self._follow_trial)
+
+    def _follow_trial(self, done: _Saved) -> str:
+        """Return the message about a written script. A correction is reported when its trial ends."""
+        if done.trial is not None:  # A trial that ends before this message is shown needs none of its own.
+            self._controls.jobs.meanwhile("", done.trial.job, str)
+        return done.message
 
     # ------------------------------------------------------------ when the run leaves the screen
 
@@ -233,8 +270,11 @@ class Saving:
             return f"The previous run is in {hint(str(paths[0]), f'your download {paths[0].name}.')}"
         return ""
 
-    def on_quitting(self, with_recordings: bool = True, announce: Callable[[], object] = str) -> str:
+    def on_quitting(
+        self, with_recordings: bool = True, announce: Callable[[], object] = str, has_crashed: bool = False
+    ) -> str:
         """Save the run, finish all writes, and return where the files are. Calls `announce` before a wait."""
+        self._has_crashed = has_crashed
         self._update_branch()
         self._register_notes("this run")
         lines = []
@@ -246,16 +286,26 @@ class Saving:
             lines.append(f"Not saved: {reason}")
 
         writes = self._writes.all()
-        if any(write.saved is None and not (write.job and write.job.has_ended()) for write in writes):
+        if any(write.needs_time for write in writes):
             announce()
         lines += _finish(writes)
+        trials = [write.saved.trial for write in writes if write.saved and write.saved.trial]
+        lines += end_trials(trials, self.max_trial_wait)
         return "\n".join(dict.fromkeys(lines))
 
     def _update_branch(self) -> None:
-        """Extend the current branch to the present without running the world, which may have crashed or hung."""
+        """Extend the current branch to the present. The world runs only to finish an instant, as a replay would."""
         run = self._controls.run
+        observed = None if self._has_crashed else run.observed
+        if observed is not None and not runs_user_code(run.session.spec):  # A user's program may hang.
+            try:
+                run.session.run_until(run.now)
+            except Exception:  # The replay meets the same bug, and records it.
+                self._has_crashed = True
+                observed = None
         if not run.is_past:
             run.branches.current.extend_to(run.session)
+            run.branches.current.observed = observed
 
     def _record_branches(self) -> list[Path]:
         """Record every branch if the user has given a command. The current branch's path is first. Raises BadInput."""
@@ -312,12 +362,13 @@ def _keep_notes(draft: Draft, name: str, unsaved: dict[Caption, Branch]) -> _Sav
     if not any(note in unsaved for note in draft.captions):
         return _Saved()
     draft = draft.completed()
-    file = draft.as_file()
+    file = draft.as_file(with_trial=IN_BROWSER)
     assert file is not None, "A note is accepted only if a script can describe the cluster."
     path = keep_new(_directory(), "session", SCRIPT_SUFFIX, file.text.encode())
     _mark_as_saved(draft.captions, unsaved)
     how_to_play = f"To play {name} with its notes: playground learn {as_argument(str(path))}"
-    return _Saved(saved(path, ""), (how_to_play, *_reminder(str(path), file.omitted)))
+    next_steps = (how_to_play, *_reminder(str(path), file.omitted))
+    return _Saved(saved(path, ""), next_steps, start_trial(draft, "", str(path), file.text))
 
 
 def _list_notes(draft: Draft, unsaved: dict[Caption, Branch]) -> list[str]:
@@ -370,10 +421,15 @@ def _next_steps(path: str, is_walkthrough: bool) -> Iterator[str]:
         yield f"To send it as a link: playground share {file}"
 
 
-def _add_results(recording: Recording, source: Origin, expect: Expectations | None) -> _Saved:
-    from playground.debugger.saved_runs import keep_with_record
+def _add_results(
+    path: Path, recording: Recording, source: Origin, expect: Expectations | None, observed: ObservedRun | None
+) -> _Saved:
+    from playground.debugger.saved_runs import add_observed_record, is_observed, keep_with_record
 
-    path = keep_with_record(recording, source=source, expect=expect)
+    if observed is not None and is_observed(recording, observed):  # The run may have advanced since a failed attempt.
+        add_observed_record(path, recording, source, observed, expect)
+    else:
+        path = keep_with_record(recording, source=source, expect=expect)
     return _Saved(saved(path, f"saved: {path}"))
 
 

@@ -46,7 +46,7 @@ def time_to_play(answer: Answer) -> range:
 def first_glimpses(answer: Answer, seed: int | str) -> list[HistoryFrame]:
     """Return the frames of the service that the answer is about, just before the fault."""
     repetition = answer.repetition
-    run = Replay(repetition.session.spec, seed)
+    run = Replay(repetition.session.spec, seed, is_archived=True)
     run.session.kept = repetition.session.kept
     before = max(0, answer.runs[1].since - LONGEST_LEAD)
     began = repetition.session.world.now

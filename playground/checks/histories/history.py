@@ -111,11 +111,12 @@ def without_result(result: Record) -> str:
 
 
 class _Open(Record, frozen=True):
-    """An operation in progress: the request, its process and its position in the history."""
+    """An operation in progress: the request, its process, its position in the history and its invocation."""
 
     command: Record
     slot: int
     place: int
+    begun: Operation
 
 
 class HistoryRecorder:
@@ -145,7 +146,7 @@ class HistoryRecorder:
         call = self._reading.call(command)
         if call is not None:
             self._position += 1
-            self._operations.append(Operation(f"preset/{self._position}", *call, "info", None, self._position, None, 0))
+            self._invoked(Operation(f"preset/{self._position}", *call, "info", None, self._position, None, 0))
 
     def observe(self, observation: Observation) -> None:
         if type(observation) is not Turn:
@@ -175,11 +176,20 @@ class HistoryRecorder:
         slot = heappop(idle) if idle else len(under_way)
         if request_id in under_way:  # The operation that had this id before can never end.
             heappush(idle, under_way[request_id].slot)
-        under_way[request_id] = _Open(command, slot, len(self._operations))
         self._position += 1
         f, key, argument = call
         process = f"{turn.node}/{slot}"
-        self._operations.append(Operation(process, f, key, argument, "info", None, self._position, None, turn.at))
+        begun = Operation(process, f, key, argument, "info", None, self._position, None, turn.at)
+        under_way[request_id] = _Open(command, slot, self._invoked(begun), begun)
+
+    def _invoked(self, operation: Operation) -> int:
+        """Keep an operation that has just started, and return its place. A subclass may keep it in another form."""
+        self._operations.append(operation)
+        return len(self._operations) - 1
+
+    def _completed(self, place: int, operation: Operation) -> None:
+        """Replace the operation at this place by its completion."""
+        self._operations[place] = operation
 
     def _end(self, turn: Turn, request_id: int, result: Record) -> None:
         opened = self._open[turn.node].pop(request_id, None)
@@ -187,9 +197,9 @@ class HistoryRecorder:
             return
         self._position += 1
         heappush(self._idle[turn.node], opened.slot)
-        begun = self._operations[opened.place]
+        begun = opened.begun
         outcome, value = self._reading.outcome(opened.command, result)
-        self._operations[opened.place] = Operation(
+        completed = Operation(
             begun.process,
             begun.f,
             begun.key,
@@ -202,6 +212,7 @@ class HistoryRecorder:
             turn.at,
             self._details(turn, opened.command, result),
         )
+        self._completed(opened.place, completed)
 
     def _details(self, turn: Turn, command: Record, result: Record) -> Details:
         """Why it failed or is unknown, and which server answered what."""

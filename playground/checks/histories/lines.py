@@ -9,11 +9,11 @@ from playground.checks.histories.history import Compound, NotDone, Operation, Ve
 from playground.checks.histories.values import NEMESIS
 
 
-def write_lines(operations: Iterable[Operation]) -> Iterator[str]:
+def write_lines(operations: Iterable[Operation], service: str = "") -> Iterator[str]:
     """The lines of a history, without line endings; `read_history` restores the same operations.
 
     An operation without an end gets no completion, unless its process goes on after a crash: then it gets an `info`.
-    Positions become line numbers.
+    Positions become line numbers. With a `service`, each line names it.
     """
     events: list[tuple[int, bool, Operation]] = []
     for operation in operations:
@@ -24,11 +24,16 @@ def write_lines(operations: Iterable[Operation]) -> Iterator[str]:
     events.sort(key=lambda event: event[0])
     abandoned: dict[object, Operation] = {}
     for _, ends, operation in events:
-        if operation.process in abandoned:
-            yield _line(abandoned.pop(operation.process), ends=True)
-        if operation.ended is None:
-            abandoned[operation.process] = operation
-        yield _line(operation, ends)
+        yield from write_event(operation, ends, abandoned, service)
+
+
+def write_event(operation: Operation, ends: bool, unfinished: dict[object, Operation], service: str) -> Iterator[str]:
+    """Yield the lines for an invocation or a completion. Updates the `unfinished` operations, which are by process."""
+    if operation.process in unfinished:
+        yield _line(unfinished.pop(operation.process), True, service)
+    if operation.ended is None:
+        unfinished[operation.process] = operation
+    yield _line(operation, ends, service)
 
 
 def write_histories(histories: dict[str, tuple[Operation, ...]], not_done: Iterable[NotDone] = ()) -> Iterator[str]:
@@ -39,14 +44,13 @@ def write_histories(histories: dict[str, tuple[Operation, ...]], not_done: Itera
     last lines are the scenario's own commands that were refused or have an unknown outcome, under the nemesis process.
     """
     for service, operations in histories.items():
-        for line in write_lines(operations):
-            yield f'{line[:-1]},"service":{msgspec.json.encode(service).decode()}}}' if len(histories) > 1 else line
+        yield from write_lines(operations, service if len(histories) > 1 else "")
     for command in not_done:
         told = {"process": NEMESIS, "type": "info", "f": command.outcome, "key": "", "value": command.command}
         yield msgspec.json.encode(told | {"error": command.reason, "time": command.at * 1_000}).decode()
 
 
-def _line(operation: Operation, ends: bool) -> str:
+def _line(operation: Operation, ends: bool, service: str) -> str:
     refused = ends and operation.outcome == "refused"
     value: Any = operation.argument
     is_verbatim = type(operation) is VerbatimOperation and operation.outcome == "ok"
@@ -66,6 +70,8 @@ def _line(operation: Operation, ends: bool) -> str:
         line["time"] = at * 1_000
     if ends:
         line |= {name: _json(value) for name, value in operation.details}
+    if service:
+        line["service"] = service
     return msgspec.json.encode(line).decode()
 
 

@@ -38,8 +38,7 @@ class Recorder:
 
     def follow(self, session: Session) -> None:
         """Log the commands of this session, whose world has the observers."""
-        self.log.commands = session.interventions
-        self.log.world = session.world
+        self.log.follow(session)
         self._session = session
 
     def numbers(self) -> dict[str, Any]:

@@ -13,6 +13,7 @@ from playground.cli.event_options import FILE, NO_EVENTS, EventOptions
 from playground.cli.handlers.events import Recorder, chosen_events, output_events
 from playground.cli.handlers.opening import to_play
 from playground.cluster import RunRecord, StoredRun, Unplayable, crash_handler
+from playground.debugger import accepted_by
 from playground.debugger.saved_runs import (
     AsTyped,
     Comparison,
@@ -26,6 +27,7 @@ from playground.debugger.saved_runs import (
     of_the_systems,
     report_line,
     saved_events,
+    saved_verdict,
     todays_verdict,
     unplayable_account,
     unverified,
@@ -167,7 +169,7 @@ class _Replay:
             self._divergence = compare(self._stored, self._end)
         observers = (comparison.observe, *(self._recorder.observers if self._recorder else ()))
         with crash_handler(self._recording.spec, self._recording.seed) as handler, comparison.watching():
-            running = Run.of(self._recording, observers=observers)
+            running = Run.of(self._recording, observers=observers, expect=accepted_by(self._stored.origin))
             comparison.world = running.session.world
             handler.recording = running.session.recording
             self._drive(running)
@@ -202,12 +204,13 @@ class _Replay:
             return
 
         wanted = _wanted(events, self._files)
+        has_whole_report = self._is_whole and record.origin.unchecked is None
         if self._divergence is not None:
             if not self._options.as_typed:
                 wanted = _write_saved(record, self._end, events, self._files)
         elif self._is_of_another_release:  # It may have described the same run in other words.
             wanted = _write_saved(record, self._end, events, self._files)
-        elif self._is_whole and REPORT in wanted and _write_saved_report(record, self._files[REPORT]):
+        elif has_whole_report and REPORT in wanted and _write_saved_report(record, self._files[REPORT]):
             wanted.remove(REPORT)  # The saved report also has the steps and expectations, which a replay lacks.
         self._write_todays(running, wanted)
 
@@ -258,11 +261,14 @@ class _Replay:
     def _as_saved(self) -> Iterator[str]:
         """Describe a replay that equals the saved run. Another release may have had other checks."""
         origin = self._stored.origin
-        first, *others = verdict_lines(origin.verdict, origin.checks)
+        first, *others = verdict_lines(saved_verdict(origin), origin.checks)
         yield f"This is the saved run ({about(self._stored.record)}); its {first}"
         yield from (f"  {line}" for line in others)
         yield from note_lines(origin)
-        if self._is_of_another_release and not self._today.has_same_failures:
+        if origin.unchecked is not None:
+            yield "With the final checks:"
+            yield from (f"  {line}" for line in verdict_lines(self._today.verdict, self._today.checks))
+        elif self._is_of_another_release and not self._today.has_same_failures:
             yield "Today's checks give another verdict:"
             yield from (f"  {line}" for line in verdict_lines(self._today.verdict, self._today.checks))
 

@@ -18,6 +18,7 @@ from playground.model import LogLine, Sort, is_socket_line
 if TYPE_CHECKING:
     from nodes.world import World
     from playground.cluster.recording import Intervention
+    from playground.cluster.session import Session
     from playground.model import ServiceSpec
 
 MOST_LISTED = 8
@@ -25,19 +26,23 @@ MOST_LISTED = 8
 
 
 class RunLog(EventLog):
-    """Keeps all lines. Set `commands` to the session's list of interventions, which grows while the session runs."""
+    """Keeps all lines. Give it to a session before the boot, and then `follow` that session."""
 
     def __init__(self, services: Iterable[ServiceSpec]) -> None:
         super().__init__(services)
         self.commands: Sequence[Intervention] = ()
         self.world: World | None = None
-        """Set it to the session's world, so that lines have the numbers of the messages that caused them."""
         self._noticed = 0
         """How many of the commands have been noticed."""
         self._message = 0
         """The number of the message that the present turn takes; 0 if it takes none."""
         self._asked: dict[int, None] = {}
         """The requests from outside that have not ended."""
+
+    def follow(self, session: Session) -> None:
+        """Name the session's commands, and the numbers of the messages that have caused a line."""
+        self.commands = session.interventions
+        self.world = session.world
 
     def __call__(self, seen: Observation) -> None:
         if len(self.commands) > self._noticed:

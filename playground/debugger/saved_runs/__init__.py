@@ -6,8 +6,8 @@ describes a run from its record alone. `restoring` reads its script and its note
 The format of the file is not here, but in `playground.cluster.recording`.
 
 A recording has up to 64 digests along the run, a share line up to 8, and a lesson's record one for each action. The
-first two also have hashes of programs' files, and the versions of their libraries. The dashboard and a served
-cluster write the recipe immediately, and then replay the run to add its record.
+first two also have hashes of programs' files, and the versions of their libraries. A served cluster writes the
+recipe immediately, and then replays the run to add its record. The dashboard saves what it has `observed`.
 """
 
 # mypy: implicit-reexport
@@ -24,6 +24,7 @@ lazy from .comparing import (
     with_advice,
 )
 lazy from .loading import NOT_SAVED, playable
+lazy from .observed import add_observed_record, is_observed
 lazy from .restoring import restored_branches
 lazy from .saving import (
     OriginRecorder,
@@ -43,6 +44,7 @@ lazy from .telling import (
     account,
     note_lines,
     saved_events,
+    saved_verdict,
     unplayable_account,
     verdict_lines,
     whole_account,

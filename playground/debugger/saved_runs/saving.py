@@ -7,15 +7,12 @@ from pathlib import Path
 
 from msgspec.structs import replace
 
-from nodes.observation import Observation, Observer
+from nodes.observation import Observer
 from playground.checks import CheckResult, NotDone, write_histories
 from playground.cluster import (
     EXCEPTION,
-    MOST_CHECKPOINTS,
-    PREFIX,
-    Checkpoint,
+    Checkpoints,
     Crash,
-    Digest,
     Origin,
     PackedLines,
     Recording,
@@ -43,30 +40,6 @@ LONGEST_DETAIL = 500
 MOST_NAMED = 5
 
 
-class Checkpoints:
-    """Takes digests at equal distances. The distance doubles as the run grows, so their number has a limit."""
-
-    def __init__(self) -> None:
-        self._digest = Digest()
-        self._taken: list[Checkpoint] = []
-        self._count = 0
-        self._distance = 4
-
-    def observe(self, observation: Observation) -> None:
-        self._digest.observe(observation)
-        self._count += 1
-        if self._count % self._distance == 0:
-            self._taken.append(Checkpoint(self._count, observation.at, self._digest.hexdigest()[:PREFIX]))
-            if len(self._taken) == MOST_CHECKPOINTS:
-                self._taken = self._taken[1::2]
-                self._distance = self._distance * 2
-
-    def up_to(self, end: int) -> tuple[Checkpoint, ...]:
-        """All of them, for a run that has ended at the instant `end`."""
-        earlier = (checkpoint for checkpoint in self._taken if checkpoint.count < self._count)
-        return *earlier, Checkpoint(self._count, end, self._digest.hexdigest())
-
-
 class OriginRecorder:
     """The collector of a run's record. Give the run its `observers`, and then `follow` the run's session.
 
@@ -81,8 +54,7 @@ class OriginRecorder:
     def follow(self, session: Session) -> None:
         """Let the event log name the commands of this session."""
         if self._log is not None:
-            self._log.commands = session.interventions
-            self._log.world = session.world
+            self._log.follow(session)
 
     def origin(self, running: Run, result: RunRecord, checks: Sequence[CheckResult] | None = None) -> Origin:
         """The origin of the run, which has ended. `checks` replace those of the result."""

@@ -72,7 +72,7 @@ def account(record: RunRecord, divergence: Divergence | None, most: int = SHOWN)
         yield from note_lines(origin)
         return
     yield f"The saved run ({about(record)}):"
-    yield from (f"  {line}" for line in verdict_lines(origin.verdict, origin.checks))
+    yield from (f"  {line}" for line in verdict_lines(saved_verdict(origin), origin.checks))
     if origin.digest:
         yield f"  saved digest {origin.digest}"
     if origin.report is not None and not origin.report.omitted:
@@ -137,6 +137,11 @@ def _timed(at: int, text: str) -> str:
 
 def _headline(report: PackedLines) -> tuple[str, ...]:
     return tuple(line for saved in _decoded(report, _Report, "the saved report") for line in saved.report.headline)
+
+
+def saved_verdict(origin: Origin) -> str:
+    """Format the verdict of a record, and state if the final checks are missing from it."""
+    return origin.verdict if origin.unchecked is None else f"{origin.verdict} (live checks only, no final checks)"
 
 
 def verdict_lines(verdict: str, checks: Sequence[SavedCheck]) -> Iterator[str]:

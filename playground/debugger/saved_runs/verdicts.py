@@ -29,16 +29,30 @@ class TodaysVerdict(NamedTuple):
     @property
     def has_same_failures(self) -> bool:
         """Whether the same checks fail, among those that a replay repeats."""
-        return _failed(self.checks) == [name for name in _failed(self.saved.checks) if name not in NOT_REPEATED]
+        return self._comparable_failures == [name for name in _failed(self.saved.checks) if name not in NOT_REPEATED]
 
     @property
     def is_same(self) -> bool:
         """Whether the replay confirms the saved verdict and every failed check."""
-        return self.verdict == self.saved.verdict and _failed(self.checks) == _failed(self.saved.checks)
+        return not self._has_other_verdict and self._comparable_failures == _failed(self.saved.checks)
+
+    @property
+    def _has_other_verdict(self) -> bool:
+        """Whether the verdict has changed. That of live checks cannot be compared with that of the final checks."""
+        return self.saved.unchecked is None and self.verdict != self.saved.verdict
+
+    @property
+    def _comparable_failures(self) -> list[str]:
+        """The checks that fail today, without those that a record of the live checks may not have run."""
+        if self.saved.unchecked is None:
+            return _failed(self.checks)
+        return [name for name in _failed(self.checks) if name in _failed(self.saved.checks)]
 
     @property
     def comparison(self) -> str:
         """The sentences that state how the two verdicts differ."""
+        if self.is_same and self.saved.unchecked is not None:
+            return "The saved run had only the live checks. Those that failed in it still fail."
         if self.is_same:
             return "The verdict and the failed checks are the same as in the saved run."
 
@@ -51,7 +65,7 @@ class TodaysVerdict(NamedTuple):
             "Not repeated by a replay": unconfirmed,
         }
         sentences = [f"{label}: {brief(', '.join(names), 300)}." for label, names in groups.items() if names]
-        if self.verdict != self.saved.verdict:
+        if self._has_other_verdict:
             sentences.insert(0, f"The verdict was {self.saved.verdict}, and is now {self.verdict}.")
         return " ".join(sentences)
 

@@ -6,6 +6,7 @@
 
 # mypy: implicit-reexport
 lazy from .as_script import accepting, as_file, header_of, script_of_run
+lazy from .final_outcomes import needs_trial
 lazy from .links import Address, address_in, read_address, script_in
 lazy from .script_checks import (
     PlacedStep,

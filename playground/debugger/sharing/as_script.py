@@ -10,7 +10,7 @@ from msgspec.structs import replace
 
 from playground.cluster import Intervention, Recording, Session, adds_node, carry_out, play_again, would_wait
 from playground.config import CLUSTERS, TILES, differences, key_of, named_cluster, varied
-from playground.debugger.sharing.final_outcomes import final_outcomes
+from playground.debugger.sharing.final_outcomes import FinalOutcomes, final_outcomes
 from playground.debugger.sharing.script_checks import PlacedStep
 from playground.debugger.sharing.script_notes import Preface
 from playground.debugger.sharing.sharing import as_scenario, timed_step, timed_steps
@@ -57,18 +57,24 @@ Inserts = Sequence[Caption | PlacedStep]
 
 
 def script_of_run(
-    run: Recording, seen: Collection[str] = (), captions: Inserts = (), preface: Preface = NO_PREFACE
+    run: Recording,
+    seen: Collection[str] = (),
+    captions: Inserts = (),
+    preface: Preface = NO_PREFACE,
+    with_trial: bool = True,
 ) -> str | None:
     """A script with the same history up to the run's end; None if `use` and `set` cannot describe its cluster.
 
     Its report has at least the services that the user has `seen`. Its walkthrough shows their tiles, and stops at the
     `captions`. It keeps the comments and the `set expect.` lines of the `preface`.
+
+    Unless it is written `with_trial`, nothing is simulated, and its steps may fail where `needs_trial` holds.
     """
     source = preface.scenario
     header = header_of(run, source)
     if not header:
         return None
-    steps, may_fail = _steps(run, header, captions)
+    steps, may_fail = _steps(run, header, with_trial, captions)
     if (settle := _stated_settle(preface)) is not None:
         header = header.removesuffix("\n") + f"set {SETTLE_KEY}={write_duration(settle)}\n\n"
     header = accepting(header, _all_accepted(run, preface, may_fail))
@@ -120,21 +126,26 @@ def _header(name: str, settings: Sequence[str], seed: int | str) -> str:
 
 
 def as_file(
-    run: Recording, path: str, seen: Collection[str] = (), captions: Inserts = (), preface: Preface = NO_PREFACE
+    run: Recording,
+    path: str,
+    seen: Collection[str] = (),
+    captions: Inserts = (),
+    preface: Preface = NO_PREFACE,
+    with_trial: bool = True,
 ) -> str:
     """A script, unless the path ends in .toml or the cluster needs TOML. Only a script has the `captions`."""
     if not path.lower().endswith(".toml"):
-        return script_of_run(run, seen, captions, preface) or _as_full_scenario(run, preface)
+        return script_of_run(run, seen, captions, preface, with_trial) or _as_full_scenario(run, preface, with_trial)
     if any(service.name in seen for service in run.spec.services[TILES:]):
-        return _as_full_scenario(run, preface)  # With a preset, the brief report would omit that service.
+        return _as_full_scenario(run, preface, with_trial)  # With a preset, the brief report would omit that service.
     match _cluster_of(run):
         case (name, []):
-            return _as_scenario_on_preset(run, name, preface)
-    return _as_full_scenario(run, preface)
+            return _as_scenario_on_preset(run, name, preface, with_trial)
+    return _as_full_scenario(run, preface, with_trial)
 
 
-def _as_scenario_on_preset(run: Recording, preset: str, preface: Preface) -> str:
-    steps, may_fail = _steps(run, header_of(run))
+def _as_scenario_on_preset(run: Recording, preset: str, preface: Preface, with_trial: bool) -> str:
+    steps, may_fail = _steps(run, header_of(run), with_trial)
     expect: dict[str, object] = {}
     if (settle := _stated_settle(preface)) is not None:
         expect["settle"] = write_duration(settle)
@@ -150,11 +161,11 @@ def _as_scenario_on_preset(run: Recording, preset: str, preface: Preface) -> str
     return f"{MARKER}\n" + tomli_w.dumps(tables, multiline_strings=True)
 
 
-def _as_full_scenario(run: Recording, preface: Preface) -> str:
+def _as_full_scenario(run: Recording, preface: Preface, with_trial: bool) -> str:
     def read(draft: Recording) -> Scenario:
         return read_scenario(as_scenario(draft, TITLE), TITLE, "save")
 
-    outcomes = final_outcomes(run, read)
+    outcomes = final_outcomes(run, read) if with_trial else FinalOutcomes(run)
     settle = _stated_settle(preface) or SETTLE
     story = "\n\n".join(preface.introduction)
     accepted = _all_accepted(run, preface, outcomes.may_fail)
@@ -212,14 +223,15 @@ def _settings_for(spec: Spec, base: Spec) -> list[str] | None:
     return None
 
 
-def _steps(run: Recording, header: str, captions: Inserts = ()) -> tuple[str, tuple[str, ...]]:
+def _steps(run: Recording, header: str, with_trial: bool, captions: Inserts = ()) -> tuple[str, tuple[str, ...]]:
     """Return the lines of the steps, and the checks that the script must accept as failing."""
 
     def read(draft: Recording) -> Scenario:
         return script_scenario(header + timed_steps(draft), TITLE, "save")
 
-    by_place = dict(_actions(run))
-    actions, may_fail = final_outcomes(replace(run, interventions=tuple(by_place.values())), read)
+    by_place = dict(_actions(run, with_trial))
+    draft = replace(run, interventions=tuple(by_place.values()))
+    actions, may_fail = final_outcomes(draft, read) if with_trial else FinalOutcomes(draft)
     if not captions:
         return timed_steps(actions) or NO_WAIT, may_fail
 
@@ -272,14 +284,14 @@ def _wait(duration: int) -> str:
     return f"wait {write_duration(duration)}\n" if duration else ""
 
 
-def _actions(run: Recording) -> Iterator[tuple[int, Intervention]]:
+def _actions(run: Recording, with_trial: bool) -> Iterator[tuple[int, Intervention]]:
     """Yield the recorded commands with their places, in the user's own terms where those are certain to do the same."""
-    session = Session(replace(run.spec, script_rules=True), run.seed)
+    session = Session(replace(run.spec, script_rules=True), run.seed) if with_trial else None
     place = 0
     machines: list[Who] = [Named(name) for name in (*run.spec.nodes, *run.spec.clients)]
     while place < len(run.interventions):
         recorded = run.interventions[place]
-        covered = _covered_by_add_node(session, run, place)
+        covered = 0 if session is None else _covered_by_add_node(session, run, place)
         command = parse(recorded.text)
         if isinstance(command, Ask) and adds_node(command):
             machines += (who for who in nodes_of(command.request) if who not in machines)

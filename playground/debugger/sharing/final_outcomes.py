@@ -15,9 +15,9 @@ from playground.config import runs_user_code
 from playground.io import BadInput, RunFailed
 from playground.language import parse
 from playground.model import Ask, At
-from playground.runner import Run, may_lose_writes
+from playground.runner import Run, exposes_loss, may_lose_writes
 from playground.scripts.files import Scenario
-from playground.scripts.steps import Script, should_say_refused
+from playground.scripts.steps import Script, is_administrative, should_say_refused
 
 LATER_REJECTION = "it did not succeed in the saved scenario"
 
@@ -29,6 +29,14 @@ class FinalOutcomes(NamedTuple):
     """The recording, with commands whose steps pass."""
     may_fail: tuple[str, ...] = ()
     """The checks that fail because of a documented weakness, and that the scenario must therefore accept."""
+
+
+def needs_trial(run: Recording, has_pending_requests: bool) -> bool:
+    """Return whether `final_outcomes` may change anything. Other requests are recorded with their outcomes."""
+    if run.plant or runs_user_code(run.spec):
+        return False
+    commands = [parse(command.text) for command in run.interventions]
+    return has_pending_requests or any(map(is_administrative, commands)) or exposes_loss(run.spec, commands)
 
 
 def final_outcomes(run: Recording, read: Callable[[Recording], Scenario]) -> FinalOutcomes:

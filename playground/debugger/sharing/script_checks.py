@@ -45,23 +45,27 @@ def _has_questions(scenario: Scenario) -> bool:
     return any(comment.question for comment in commentary_of(scenario.script_text).captions)
 
 
-def script_along(scenario: Scenario, run: Recording) -> tuple[Script, dict[int, str]]:
+def script_along(scenario: Scenario, run: Recording, stops_after_steps: bool = False) -> tuple[Script, dict[int, str]]:
     """Play a script up to the end of a recording, and add the recorded commands that its steps do not give.
 
-    Also return those commands by their indexes. They came from the user, or from options such as `--profile`.
+    Also return those commands by their indexes. They came from the user, or from options such as `--profile`. With
+    `stops_after_steps`, the rest of the recording is not simulated once the script's last step has been executed.
     """
     session = Session(run.spec, run.seed)
     script = Script(session, scenario.lines, scenario.where, scenario.fault_schedule(run.seed))
-    added = {}
+    added: dict[int, str] = {}
     for index, command in enumerate(run.interventions):
         script.play_to(command.at, session.run_until)
+        if stops_after_steps and script.has_ended:
+            return script, added
         session.run_until(command.at)
         if len(session.interventions) == index:
             added[index] = command.text
             with suppress(BadInput):
                 session.repeat(command, "save")
     script.play_to(run.until, session.run_until)
-    session.run_until(run.until)
+    if not (stops_after_steps and script.has_ended):
+        session.run_until(run.until)
     return script, added
 
 

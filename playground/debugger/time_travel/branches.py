@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from bisect import insort
 from collections import deque
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, field
 from functools import cached_property
 from itertools import count
@@ -18,6 +18,7 @@ from playground.debugger.time_travel.keyframes import Keyframes
 from playground.debugger.time_travel.same_faults import SameFaults, acks_set_by
 from playground.io import BadInput, hint
 from playground.language import no_such, write_command
+from playground.live_report import ObservedRun
 from playground.model import Spec
 from playground.scripts.files import Scenario
 from playground.scripts.steps import LONGEST_WAIT, Script
@@ -67,6 +68,8 @@ class Branch:
     """The spec of its session at `end`."""
     seen: Chronicle = field(default_factory=Chronicle)
     """As far as the screen has shown it."""
+    observed: ObservedRun | None = None
+    """The run that has shown its end, from which its recording is saved."""
     remarks: tuple[str, ...] = ()
     """If it repeats its parent under other settings: the commands that were not given to the letter."""
     captions: list[Caption] = field(default_factory=list)
@@ -151,18 +154,6 @@ class Branches:
         new.captions = [note for note in old.captions if note.at <= first.at and note.commands < len(interventions)]
         new.steps_until = first.at if old.steps_until is None else min(first.at, old.steps_until)
 
-    def with_settings(
-        self, session: Session, settings: Sequence[str], as_decided: bool, service: str = "", spec: Spec | None = None
-    ) -> Branch:
-        """A new branch in which the current one is done again from time 0, under other settings. Raises BadInput.
-
-        Steps and selectors choose their nodes anew, and what hit the leader of `service` hits its new leader, unless
-        `as_decided`. What has become impossible is left out. `spec` is the new cluster, if the caller has made it.
-        """
-        new = self.repetition(session, settings, as_decided, service, spec).finish()
-        self.all.append(new)
-        return new
-
     def repetition(
         self,
         session: Session,
@@ -171,8 +162,12 @@ class Branches:
         service: str = "",
         spec: Spec | None = None,
         is_what_if: bool = False,
+        open_session: Callable[[Spec, int | str], Session] = Session,
     ) -> Repetition:
-        """Begin the branch of `with_settings`, for a caller that watches it. It is not yet among the branches.
+        """Begin a branch that repeats the current one under other settings. Raises BadInput. The caller adds it.
+
+        Steps and selectors choose their nodes anew, and what hit the leader of `service` hits its new leader, unless
+        `as_decided`. What has become impossible is left out. `spec` is the new cluster, if the caller has made it.
 
         With `is_what_if`, the clients may differ, and a setting of `acks` also applies to a person's writes that have a
         value of their own.
@@ -183,7 +178,8 @@ class Branches:
             way_out = hint("; `playground diff` can change those", "")
             raise BadInput(f"all branches have the same clients and services{way_out}")
         new = self._child(spec, Intervention(0, " ".join(settings)))
-        again = Session(spec, session.seed, given=session.given)
+        again = open_session(spec, session.seed)
+        again.given = session.given
         again.kept = session.kept
         scenario = None if as_decided else self.scenario
         if scenario is not None:
@@ -239,6 +235,11 @@ class Repetition:
         self._old_end = old.end
         # A script gives its own commands again, so only those of a person are left.
         self._left = deque(place for place in range(len(old.interventions)) if new.script is None or place in old.typed)
+
+    @property
+    def keyframes(self) -> Keyframes:
+        """Those of the new branch."""
+        return self._new.keyframes
 
     @property
     def end(self) -> int:

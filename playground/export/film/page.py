@@ -18,6 +18,7 @@ from playground.debugger.saved_runs import (
     about,
     of_the_systems,
     only_allowing,
+    saved_verdict,
     unrepeated_checks,
     with_script,
 )
@@ -94,7 +95,7 @@ def _origin(name: str, stored: StoredRun) -> tuple[str, str]:
     """A line for people, and the checkpoints as JSON for programs."""
     origin = replace(stored.origin, script=None, notes=())
     data = msgspec.json.encode({"plant": stored.recording.plant, **msgspec.to_builtins(origin)}).decode()
-    text = f"{name}: played by {about(stored.record)}; verdict {stored.origin.verdict}; digest {stored.origin.digest}"
+    text = f"{name}: played by {about(stored.record)}; verdict {saved_verdict(origin)}; digest {origin.digest}"
     return text, visible_json(data)
 
 

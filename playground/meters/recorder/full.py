@@ -221,9 +221,13 @@ class CheckedService:
 
 def checked_service(spec: Spec, name: str, kind: System) -> CheckedService:
     history = HistoryRecorder(name, spec.clients, kind.requests.reading)
-    # Clients may read what the disks held at the start. Several disks can hold one entry, which counts once.
-    presets = (preset for preset in spec.presets if spec.service_of(preset).name == name)
+    assume_presets(history, spec)
+    return CheckedService(name, kind, history)
+
+
+def assume_presets(history: HistoryRecorder, spec: Spec) -> None:
+    """Enter what the disks held at the start, since clients may read it. An entry on several disks counts once."""
+    presets = (preset for preset in spec.presets if spec.service_of(preset).name == history.service)
     for _, _, command in dict.fromkeys(entry for preset in presets for entry in preset.entries()):
         if command is not None:
             history.assume(command)
-    return CheckedService(name, kind, history)

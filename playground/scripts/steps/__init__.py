@@ -24,6 +24,7 @@ lazy from .evaluated_steps import EvaluatedStep, open_questions, parts_of
 lazy from .follow import FollowedCommand, followed_lines, with_time_to_follow, without_follow
 lazy from .length import Schedule, length_of, schedule_of
 lazy from .request_outcomes import StepRequest
+lazy from .requested_changes import is_administrative
 lazy from .saved_steps import marked_as_saved
 lazy from .script import Script
 lazy from .show import VALUE_PLACEHOLDER

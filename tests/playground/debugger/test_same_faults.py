@@ -21,7 +21,7 @@ def repeated(lines, settings, seed=1):
         session.do(branches.current.typed[place])
         session.run_until(session.world.now + SECOND)
     branches.current.extend_to(session)
-    return branches.with_settings(session, settings, False, "raft")
+    return branches.repetition(session, settings, False, "raft").finish()
 
 
 @pytest.mark.slow

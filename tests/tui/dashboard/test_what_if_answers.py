@@ -310,7 +310,7 @@ def test_the_figures_are_those_of_the_present_run_and_of_the_one_that_the_user_c
     run.update_branch()
     found = asked(run, random.Random(seed).choice(offered(run)))
     assert_true_of_both_runs(found, seed)
-    unwatched = run.branches.with_settings(run.session, found.question.settings, False, found.service)
+    unwatched = run.branches.repetition(run.session, found.question.settings, False, found.service).finish()
     assert found.repetition.finish().recording(seed) == unwatched.recording(seed)
 
 

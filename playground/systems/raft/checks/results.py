@@ -51,6 +51,11 @@ class Violation(Record, frozen=True):
     sentence: str
     cause: str = ""
 
+    @property
+    def result(self) -> CheckResult:
+        """The check that this violation fails."""
+        return _rule_result(self.rule, [self])
+
     def __str__(self) -> str:
         where = f"{self.at / 1e6:.6f}s, turn {self.turn}, {', '.join(self.nodes)}"
         what = f"{self.sentence.removesuffix('.')}; cause: {self.cause}" if self.cause else self.sentence

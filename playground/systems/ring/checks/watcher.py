@@ -8,7 +8,7 @@ from algorithms.ring.client import RingClient
 from algorithms.ring.machine import RingMachine
 from nodes.observation import Observation
 from nodes.world import World
-from playground.checks import Harm
+from playground.checks import FailedCheck, Harm
 from playground.model import Workload
 from playground.systems.ring.checks.checker import RingChecker
 
@@ -31,7 +31,7 @@ class RingWatcher:
             return ()
         checker = self._checker
         results = (checker.evidence.tables.result(), checker.durable.result(), checker.quorums.result())
-        return tuple(f"{result.name}: {result.detail}" for result in results if result.verdict == "fail")
+        return tuple(FailedCheck.of(result, result.detail) for result in results if result.verdict == "fail")
 
     def observe(self, observation: Observation) -> None:
         if self._checker is not None:
