@@ -36,7 +36,7 @@ def keyframes_by_turns(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(keyframe_saver, "FEWEST_TURNS", 150)
     monkeypatch.setattr(live.LiveRun, "max_blocking_time", 600.0)
     monkeypatch.setattr(stride, "LONGEST_STRIDE", 150_000)
-    monkeypatch.setattr(stride, "JUMP_STRIDE_SECONDS", 600.0)
+    monkeypatch.setattr(stride, "LONG_STRIDE_SECONDS", 600.0)
 
 
 def state(run: LiveRun) -> object:

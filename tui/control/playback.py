@@ -38,6 +38,13 @@ if TYPE_CHECKING:
 FRAMES_PER_FULL_REPAINT = 3
 """Frames between two full repaints. The frames in between repaint only what moves."""
 
+FRAMES_PER_CALM_PICTURE = 3
+CALM_FRAMES_PER_FULL_REPAINT = 4 * FRAMES_PER_CALM_PICTURE
+"""A calm dashboard skips most frames, and most of its pictures omit the parts that only news can change."""
+
+FAST_FORWARD_REPAINT = 0.33
+"""Real seconds between two pictures of a fast-forward. They only show its progress, and each one delays its end."""
+
 
 class Playback:
     """The controller that owns the run on the screen, and decides when time passes.
@@ -102,8 +109,7 @@ class Playback:
         """Advance the run by one frame, and repaint."""
         assert self._driver is not None, "Frames begin when the screen is mounted."
         self.frames += 1
-        is_full_repaint_due = self.frames >= self.painted_whole_at + FRAMES_PER_FULL_REPAINT
-        if not is_full_repaint_due and self._can_skip_frame():
+        if self._is_calm and self._skipped_frames + 1 < FRAMES_PER_CALM_PICTURE:
             self._skipped_frames += 1
             return
 
@@ -111,15 +117,24 @@ class Playback:
         self._skipped_frames = 0
         if self.run.is_time_stopped:  # The run has stopped by itself, for example at a breakpoint.
             self.update_frame_timer()
-        elif is_full_repaint_due or not self.run.keyframe_saver.is_saving:
+        elif self.frames - self.painted_whole_at >= self._frames_per_full_repaint():
             # While a keyframe is being saved the world does not advance, but full repaints keep animations going.
-            self._voice.paint(everything=is_full_repaint_due)
+            self._voice.paint()
+        elif not (self.run.is_fast_forwarding or self.run.keyframe_saver.is_saving):
+            self._voice.paint(everything=False)
 
-    def _can_skip_frame(self) -> bool:
-        """Return whether nothing moves between full repaints. One longer stretch of simulation then costs less."""
-        # A key that is held down keeps postponing the full repaint, and must not stop time.
-        is_overdue = self._skipped_frames + 1 >= FRAMES_PER_FULL_REPAINT
-        return self.run.is_calm and not self._viewpoint.zoom and not is_overdue
+    @property
+    def _is_calm(self) -> bool:
+        """Whether nothing on the screen needs every frame. One longer stretch of simulation then costs less."""
+        return self.run.is_calm and not self._viewpoint.zoom
+
+    def _frames_per_full_repaint(self) -> float:
+        """Return the number of frames between two full repaints in the run's current state."""
+        if self.run.is_fast_forwarding:
+            return FAST_FORWARD_REPAINT * self._config.frames
+        if self._is_calm and not self._viewpoint.is_lesson:  # A lesson updates its widgets in full repaints.
+            return CALM_FRAMES_PER_FULL_REPAINT
+        return FRAMES_PER_FULL_REPAINT
 
     def update_frame_timer(self) -> None:
         """Start or stop the frame timer to match the run's state, and repaint.

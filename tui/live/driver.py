@@ -1,7 +1,7 @@
 """Runs the world between the frames of the screen.
 
 It works in short slices from the event loop's queue and uses only a share of the time, so that keys and painting are
-never delayed.
+never delayed. A fast-forward uses longer slices and all the time, and keys are handled between two slices.
 """
 
 from __future__ import annotations
@@ -14,6 +14,9 @@ from tui.live.live import LiveRun
 SLICE = 0.001
 """Real seconds per slice."""
 
+FAST_FORWARD_SLICE = 0.008
+"""Real seconds per slice of a fast-forward. With `SLICE`, the event loop would take a tenth of its time."""
+
 ROUNDS = 5
 """A slice runs in every so many rounds of the event loop.
 
@@ -21,7 +24,7 @@ A key takes several rounds from the terminal to its picture, and would otherwise
 """
 
 SHARE = 0.7
-"""The world's share of the time between two frames."""
+"""The world's share of the time between two frames, except in a fast-forward."""
 
 LONGEST_FRAME = 0.1
 """Real seconds; after a pause of the whole process the world does not catch up."""
@@ -55,7 +58,7 @@ class Driver:
                 self.run.note_speed(now - self._last)
             self._last = now
             self.run.advance(seconds)
-        self._left = SHARE * seconds
+        self._left = LONGEST_FRAME if self.run.is_fast_forwarding else SHARE * seconds
         self._plan()
 
     def _plan(self) -> None:
@@ -71,7 +74,7 @@ class Driver:
         if self.run.closed:
             return
         began = perf_counter()
-        done = self.run.work(SLICE)
+        done = self.run.work(FAST_FORWARD_SLICE if self.run.is_fast_forwarding else SLICE)
         self._left -= perf_counter() - began
         if not done and self._left > 0:
             self._plan()

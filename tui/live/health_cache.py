@@ -15,6 +15,8 @@ from playground.record import RequestHistory
 
 TICK = 10_000
 """The last digit of the header's clock (us). Waits grow without any turn, so a reading ends when that digit changes."""
+CALM_TICK = 100_000
+"""The same for a healthy service in a calm run (us). The monitor itself examines such a service no more often."""
 HISTORY_STAYS = 100_000
 """Less than the time that one bar of a tile's timeline covers (us)."""
 
@@ -46,17 +48,28 @@ class HealthCache:
         self._monitor = monitor
         self._world = world
         self._kept: dict[str, ServiceHealth] = {}
-        self._kept_for: tuple[int, ...] = ()
+        self._kept_for: dict[str, tuple[int, ...]] = {}
+        self._steady: frozenset[str] = frozenset()
+        """The services whose readings outlast their turns."""
         self._histories: dict[str, RequestHistory] = {}
 
     def observe(self, seen: Observation) -> None:
-        """A turn outdates the reading of its service, and a fault all of them."""
-        if isinstance(seen, Turn | Lost):
-            self._kept.pop(seen.service, None)
-        else:
+        """A turn outdates the reading of its service, unless that is steady, and a fault outdates all readings."""
+        if not isinstance(seen, Turn | Lost):
             self.forget()
+        elif seen.service not in self._steady:
+            self._kept.pop(seen.service, None)
+
+    def set_calm(self, is_calm: bool) -> None:
+        """Choose whether the readings of healthy services last for a `CALM_TICK`. `forget` also ends that."""
+        services = self._monitor.services
+        steady = frozenset(name for name in services if is_calm and services[name].has_recovered)
+        if steady != self._steady:
+            self._steady = steady
+            self._kept.clear()
 
     def forget(self) -> None:
+        self._steady = frozenset()
         self._kept.clear()
         self._histories.clear()
 
@@ -68,11 +81,10 @@ class HealthCache:
         return history
 
     def of(self, service: str) -> ServiceHealth:
-        """A reading since which nothing has happened in the service."""
-        moment = self._world.now // TICK, self._monitor.told, self._monitor.episode.acted_at
-        if moment != self._kept_for:
-            self._kept_for = moment
-            self._kept.clear()
-        if service not in self._kept:
+        """Return a reading since which nothing has happened in the service, or only routine work if it is steady."""
+        tick = CALM_TICK if service in self._steady else TICK
+        moment = self._world.now // tick, self._monitor.told, self._monitor.episode.acted_at
+        if service not in self._kept or self._kept_for[service] != moment:
             self._kept[service] = ServiceHealth(self._monitor.services[service], self._world)
+            self._kept_for[service] = moment
         return self._kept[service]

@@ -21,10 +21,15 @@ TIME_PER_KEYFRAME = 7
 """The least real time between two keyframes, as a multiple of the time that it took to save the earlier one."""
 QUICK_REPLAY = 0.11
 """Real seconds of simulation between two keyframes, where there is time for them. Going back repeats that work."""
-CALM_WORK = 0.5
+CALM_WORK = 0.25
 """The share of the simulation that counts towards `QUICK_REPLAY` while nothing happens, which few questions are about.
 
-Keyframes would otherwise take a fifth of a calm screen's CPU time.
+Keyframes would otherwise take a quarter of a calm screen's CPU time.
+"""
+FAST_FORWARD_WORK = 0.35
+"""The share of the simulation that counts towards the next keyframe during a fast-forward.
+
+The user is waiting for its end, and may never go back into the stretch that it skips.
 """
 FEWEST_TURNS = 500
 """The fewest turns between two keyframes. A slow-motion run mostly idles, which needs no keyframes."""
@@ -73,8 +78,10 @@ class KeyframeSaver:
         """Count a frame that had time to spare towards the next keyframe."""
         self._time_left -= seconds
 
-    def count_work(self, seconds: float, is_calm: bool) -> None:
+    def count_work(self, seconds: float, is_calm: bool = False, is_fast_forwarding: bool = False) -> None:
         """Count time spent on simulation towards the next keyframe."""
+        if is_fast_forwarding:
+            seconds *= FAST_FORWARD_WORK
         self._work_left -= CALM_WORK * seconds if is_calm else seconds
         self._time_left -= seconds
 

@@ -59,6 +59,9 @@ if TYPE_CHECKING:
 UNNOTICED_DELAY = 1.0
 """The longest delay, in real seconds, that a user is assumed not to notice."""
 
+FAST_SPEED = 1.5
+"""Above this speed, in virtual seconds per real second, a user is waiting for a result and not watching each frame."""
+
 BLANK_STEPS = 1_000
 """A step skips at most this many agenda items without a visible effect, such as timers that were reset."""
 
@@ -74,6 +77,9 @@ class LiveRun:
     4. *Playing*: `following` or else `pace` decides how far the goal lies ahead.
 
     A *jump* is a rush or a call of `run_to`. It ignores breakpoints, `stops` and the steps of `following`.
+
+    In any state but the first, the run `is_fast_forwarding` if only the computer limits its speed. Slices are then
+    longer, and pictures and keyframes are rarer.
 
     Between two calls of `work`, the world may be short of its horizon. Call `settle` before changing or recording it,
     as `do` and `update_branch` do. A thread can have only one pump, so close a run before another one starts its pump.
@@ -146,6 +152,8 @@ class LiveRun:
         """The instant that the current frame should reach; None for no limit."""
         self.behind = False
         """Whether the last frame missed its goal, so that virtual time is slower than requested."""
+        self.is_fast_forwarding = False
+        """Whether the frame has no goal, or the run is `behind` and the goal requires more than `FAST_SPEED`."""
         self._is_jumping = False
         """Whether a jump is in progress. `_begin_jump` sets this, and each `advance` derives it from `rushing_to`."""
         self.paused = paused
@@ -295,14 +303,19 @@ class LiveRun:
             self.breakpoints.look(self.session, self.violation_count)
         self._breaking = bool(self.breakpoints.all) and not self._is_jumping
 
-        is_fast_forwarding = self._is_jumping or self.seeking
-        if self.is_time_stopped or is_fast_forwarding or not self.pace.automatic:
+        if self.is_time_stopped or self._is_jumping or self.seeking or not self.pace.automatic:
             self.pacing.pacer.skip()
+        self.readings.set_calm(self.is_calm)
 
         if self.is_time_stopped:
             self._goal = self.horizon
         else:
             self._goal = self.rushing_to or self._next_goal(seconds)
+
+        if self._goal is None:
+            self.is_fast_forwarding = True
+        else:
+            self.is_fast_forwarding = self.behind and self._goal - self.horizon > FAST_SPEED * seconds * 1e6
 
     @property
     def is_time_stopped(self) -> bool:
@@ -409,8 +422,8 @@ class LiveRun:
             if self.keyframe_saver.is_saving:
                 self.keyframe_saver.take_step()
             else:
-                is_at_horizon, elapsed = self.runner.run_slice(time_left, is_jump=seconds >= UNNOTICED_DELAY)
-                self.keyframe_saver.count_work(elapsed, self.is_calm)
+                is_at_horizon, elapsed = self.runner.run_slice(time_left, slice_seconds=seconds)
+                self.keyframe_saver.count_work(elapsed, self.is_calm, self.is_fast_forwarding)
                 if not is_at_horizon:
                     continue
                 if not self.closed:
@@ -580,7 +593,9 @@ class LiveRun:
         """
         self._begin_jump(at)
         self.rushing_to = at
+        self.is_fast_forwarding = True
         has_arrived = self.work(self.max_blocking_time)
+        self.is_fast_forwarding = not has_arrived
         self.paused = has_arrived
         self.rushing_to = None if has_arrived else at
         if self.failure is not None:

@@ -62,12 +62,15 @@ class WorldRunner:
         if self._pump is not None:
             self.clock.horizon = horizon
 
-    def run_slice(self, seconds: float, is_jump: bool) -> tuple[bool, float]:
-        """Run the world for up to `seconds`. Return whether it has reached its horizon, and the real time taken."""
+    def run_slice(self, seconds: float, slice_seconds: float) -> tuple[bool, float]:
+        """Run the world for up to `seconds`, which are what is left of a slice of `slice_seconds`.
+
+        Return whether the world has reached its horizon, and the real time taken.
+        """
         virtual_start = self._world.now
         real_start = perf_counter()
         is_at_horizon = self.pump.run(seconds)
         elapsed = perf_counter() - real_start
 
-        self.stride.learn(self._world.now - virtual_start, elapsed, is_jump=is_jump)
+        self.stride.learn(self._world.now - virtual_start, elapsed, slice_seconds)
         return is_at_horizon, elapsed

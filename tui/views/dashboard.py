@@ -36,6 +36,9 @@ from tui.widgets.parts import Parts
 MESSAGE_SECONDS = 8.0
 """Real seconds for which a status message stays visible. It stays longer if the run is paused and has not changed."""
 
+_STILL_WHILE_CALM = frozenset((layout.MACHINES, layout.LAST_ACTION, layout.TABS, PROMPT, STORY))
+"""The parts that change only with a key or with news."""
+
 
 class _MessageStamp(NamedTuple):
     """Identifies a status message, and records when it appeared."""
@@ -133,21 +136,34 @@ class DashboardView:
     # ------------------------------------------------------------ showing
 
     def show(self, everything: bool) -> None:
-        """Paint a frame. Unless `everything` is set, repaint only the tiles that are enlarged or animated."""
-        run = self._controls.run
-        view = self.viewpoint
-        now = perf_counter()
-        animated = [service for service in view.tiles if view.zoom or run.needs_every_frame(service)]
+        """Paint a frame. Unless `everything` is set, repaint only the parts that move."""
         if not everything:
-            are_tiles_visible = view.zoom in (ALL_TILES, TILE)
-            if not (animated and are_tiles_visible and self._controls.screen.is_active):
+            is_moving = any(map(self._moves, self.arrangement.placed))
+            if not (is_moving and self._controls.screen.is_active):
                 return
 
+        now = perf_counter()
         self._update_viewpoint(now)
         self.camera.take(now)
         for name in self.arrangement.placed:
-            if name in self.parts and (everything or service_in(name, view) in animated):
+            if name in self.parts and (everything or self._moves(name)):
                 self.parts[name].repaint()
+
+    def _moves(self, part: str) -> bool:
+        """Return whether a part is repainted between two full repaints.
+
+        Usually that holds for a tile that is enlarged or animated. A calm dashboard has so few pictures that each must
+        show all that may have changed.
+        """
+        run = self._controls.run
+        view = self.viewpoint
+        if run.is_calm and not view.zoom:
+            content = view.telling if part == PANE else part
+            return content not in _STILL_WHILE_CALM
+        service = service_in(part, view)
+        if not service or view.zoom not in (ALL_TILES, TILE):
+            return False
+        return view.zoom == TILE or run.needs_every_frame(service)
 
     def show_message(self) -> None:
         """Repaint only the status message, when nothing else has changed."""
