@@ -5,8 +5,8 @@ processor time up to the finished escape sequences. The time in which the world 
 takes what a frame leaves. Keys are measured in real time, so they need an idle machine. The ratios compare processor
 times within one run: with a Textual app of one label, and with the tree `--before`.
 
-Run alone: python tests/bench/screen.py [--frames 150] [--only frames|keys|questions|start|memory|smooth]
-[--minutes 5] [--before ../another-worktree]
+Run alone: python tests/bench/screen.py [--frames 150] [--only frames|keys|questions|start|memory|smooth|fast]
+[--minutes 5] [--seconds 60] [--before ../another-worktree]
 """
 
 from __future__ import annotations
@@ -40,6 +40,7 @@ from textual.screen import Screen
 from playground.config.default_cluster import showcase
 from tui.app import STEADY, PlaygroundApp, pace
 from tui.live.pace import AUTOMATIC
+from tui.live.pacer import FASTEST
 from tui.live.runs import new_cluster_run
 from tui.screens.main import MainScreen
 
@@ -76,7 +77,7 @@ selectors.DefaultSelector.select = without_waiting
 time.perf_counter = time.monotonic = lambda: time.thread_time() + waited
 """
 """Makes the clock count only the thread's processor time and the waits of its event loop, as on an idle core."""
-PROBE = "import asyncio, runpy; print(*asyncio.run(runpy.run_path({file!r})[{probe!r}]()))"
+PROBE = "import asyncio, runpy; print(*asyncio.run(runpy.run_path({file!r})[{probe!r}]({arguments})))"
 SMOOTHNESS = {
     "kill": (("the first x", "ms"), ("an election's share of a processor", "%")),
     "lesson": (("a lesson's first action", "ms"),),
@@ -281,11 +282,16 @@ def starts(before: str | None) -> Iterator[tuple[str, float, str, float | None]]
         yield "first paint, over an app with one label, before", ratio, "", None
 
 
+def probe_program(file: str, probe: str, arguments: str = "") -> str:
+    """Return a program that prints the results of a probe in a neighbouring file, as if on an idle core."""
+    return AS_IF_IDLE + PROBE.format(file=str(Path(__file__).with_name(file)), probe=probe, arguments=arguments)
+
+
 def smoothness(before: str | None, rounds: int) -> Iterator[tuple[str, float, str, float | None]]:
     """Each figure is the median of the rounds. The trees run at once, since a shared machine's speed varies."""
     folders = [str(Path(__file__).parents[2]), *([before] if before else [])]
     for probe, figures in SMOOTHNESS.items():
-        program = AS_IF_IDLE + PROBE.format(file=str(Path(__file__).with_name("smoothness.py")), probe=probe)
+        program = probe_program("smoothness.py", probe)
         with TemporaryDirectory() as data, ThreadPoolExecutor() as pool:
             as_newcomer = partial(printed, program=program, XDG_DATA_HOME=data)
             taken = [list(pool.map(as_newcomer, folders)) for _ in range(rounds)]
@@ -295,6 +301,48 @@ def smoothness(before: str | None, rounds: int) -> Iterator[tuple[str, float, st
             for theirs in filter(None, old):
                 yield f"{name}, before", theirs, unit, None
                 yield f"{name}, over before", ours / theirs, "", NO_SLOWER
+
+
+def plain_run(folder: str, seconds: int, scratch: str) -> float:
+    """Return the processor seconds of `playground run` for so many virtual seconds of the dashboard's cluster."""
+    script = Path(scratch, "plain.chaos")
+    script.write_text(f"wait {seconds}s\n", encoding="utf-8")
+    spent = sum(getrusage(RUSAGE_CHILDREN)[:2])
+    subprocess.run([sys.executable, "-m", "playground", "run", script], cwd=folder, check=True, capture_output=True)
+    return sum(getrusage(RUSAGE_CHILDREN)[:2]) - spent
+
+
+def fast_forward_round(folder: str, seconds: int) -> list[tuple[str, float, str, float | None]]:
+    """Measure each kind of fast-forward once with the code in `folder`, beside a plain run with the same code."""
+    with TemporaryDirectory() as scratch:
+
+        def probe(name: str, arguments: str = "") -> list[float]:
+            return printed(folder, probe_program("fast_forward.py", name, arguments), XDG_DATA_HOME=scratch)
+
+        [go] = probe("go", str(seconds))
+        plain = plain_run(folder, seconds, scratch)
+        until_keys_move, skipping = probe("skip")
+        [key] = probe("keys")
+
+    quickest = max(plain / seconds, 1 / FASTEST)  # The automatic pace is limited even on the fastest computer.
+    return [
+        (f"a plain run of {seconds} s", plain, "s", None),
+        (f"go {seconds}s, over a plain run", go / plain, "", 1.4),
+        ("skipping ahead, over a plain run", skipping / quickest, "", 1.4),
+        ("from x until the ring's keys move", until_keys_move, "s", 8),
+        ("from a key to its picture during go, p95", key, "ms", 100),
+    ]
+
+
+def fast_forwards(before: str | None, rounds: int, seconds: int) -> Iterator[tuple[str, float, str, float | None]]:
+    """Each figure is the median of the rounds, in which the trees take turns."""
+    folders = [str(Path(__file__).parents[2]), *([before] if before else [])]
+    taken = [[fast_forward_round(folder, seconds) for folder in folders] for _ in range(rounds)]
+    for place, (name, _, unit, at_most) in enumerate(taken[0][0]):
+        ours, *old = (median(figures[place][1] for figures in tree) for tree in zip(*taken, strict=True))
+        yield name, ours, unit, at_most
+        for theirs in old:
+            yield f"{name}, before", theirs, unit, None
 
 
 async def growth(minutes: float) -> float:
@@ -312,10 +360,11 @@ async def growth(minutes: float) -> float:
 def main() -> int:
     options = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     options.add_argument("--frames", type=int, default=150)
-    options.add_argument("--only", choices=("frames", "keys", "questions", "start", "memory", "smooth"))
+    options.add_argument("--only", choices=("frames", "keys", "questions", "start", "memory", "smooth", "fast"))
     options.add_argument("--minutes", type=float, default=5, help="of the memory's row, which only --only runs")
-    options.add_argument("--before", help="a worktree whose start, keys and smoothness are measured too")
-    options.add_argument("--rounds", type=int, default=3, help="of the smoothness")
+    options.add_argument("--before", help="a worktree whose start, keys, smoothness and fast-forwards are measured too")
+    options.add_argument("--seconds", type=int, default=60, help="virtual time that `go` covers")
+    options.add_argument("--rounds", type=int, default=3, help="of the smoothness and the fast-forwards")
     options.add_argument("--map", action="store_true", help="of the frames, only those of the dashboard")
     chosen, met = options.parse_args(), []
 
@@ -327,7 +376,9 @@ def main() -> int:
         for name, (speed, wanted) in SPEEDS.items():
             for view, key in list(VIEWS.items())[: 2 if chosen.map else None]:
                 report(f"a frame {name}{view}", asyncio.run(frame(speed, key, chosen.frames)), "ms", wanted)
-    for name, figures in (("keys", keys), ("start", starts), ("smooth", partial(smoothness, rounds=chosen.rounds))):
+    smooth = partial(smoothness, rounds=chosen.rounds)
+    fast = partial(fast_forwards, rounds=chosen.rounds, seconds=chosen.seconds)
+    for name, figures in (("keys", keys), ("start", starts), ("smooth", smooth), ("fast", fast)):
         for figure in figures(chosen.before) if chosen.only in (None, name) else ():
             report(*figure)
     if chosen.only in (None, "questions"):
