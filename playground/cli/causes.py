@@ -11,7 +11,19 @@ from playground.cli.habits import force_option
 from playground.cli.node_options import NODE_SECTION, node_options
 from playground.cli.repeat_line import EPILOG, SCENARIO_SECTIONS, TakesRepeatLine, run_options
 from playground.cli.sections import Sectioned
-from playground.io import MOST_JOBS, NothingFails, as_argument, brief, say, say_file, say_json, showing_progress, warn
+from playground.io import (
+    MOST_JOBS,
+    NothingFails,
+    as_argument,
+    brief,
+    freeze_loaded_code,
+    say,
+    say_file,
+    say_json,
+    showing_progress,
+    warn,
+    with_lazy_collector,
+)
 
 SUFFIXES = {".svg": "svg", ".log": "shiviz", ".json": "perfetto", ".txt": "text", ".mmd": "mermaid"}
 TRACE_FORMATS = tuple(SUFFIXES.values())
@@ -40,6 +52,7 @@ WHY_SECTIONS = {
 @run_options
 @node_options
 @showing_progress("Running")
+@with_lazy_collector()
 def why(
     run: str,
     subject: str,
@@ -61,6 +74,7 @@ def why(
     from playground.cli.handlers.opening import opened
     from playground.io import visible
 
+    freeze_loaded_code()
     at = at and at.replace(" ", "")  # Reports write "1.465 s".
     found = opened(run, seed, at, settings=settings, checked_with=partial(expectations_to_explain, subject))
     found = found.varied(profile_of(profile, unfair), given, settings)
@@ -194,6 +208,7 @@ TRACE_SECTIONS = {
 @plantable
 @node_options
 @showing_progress("Tracing")
+@with_lazy_collector()
 def trace(
     run: str,
     seed: int | None,
@@ -215,6 +230,7 @@ def trace(
     from playground.cli.handlers.opening import opened
     from playground.io import Format, Output
 
+    freeze_loaded_code()
     form = form or _format_of(output or "")
     markers = {"svg": Format.MARKUP, "perfetto": Format.JSON, "mermaid": Format.MERMAID}
     file = Output("--output", output, force, (run,), markers.get(form, Format.TEXT)) if output is not None else None

@@ -31,10 +31,12 @@ from playground.debugger.why import (
     Graph,
     Point,
     Reason,
+    Samples,
     as_perfetto,
     as_shiviz,
     as_svg,
     explain_subject,
+    is_about_state,
     of_violation,
 )
 from playground.experiments.blame import (
@@ -56,7 +58,7 @@ from playground.experiments.sweeps import SweepProgress
 from playground.io import BadInput, NothingFails, read_duration, showing_progress, spread, write_duration
 from playground.model import Spec
 from playground.record import RunRecord
-from playground.runner import Run, check_names, is_simulated
+from playground.runner import Run, check_names, is_simulated, recording_of
 from playground.scripts.files import Expectations, Scenario
 from playground.system_api import with_bug
 from playground.text import plain_lines, width_of_tables
@@ -93,15 +95,25 @@ def explain(
     Pass the `replay` of a run that has been checked with `expectations_to_explain` already.
     """
     if not is_check(subject, run.spec):
-        recording = moment_of(run, at)
-        with showing_progress("Tracing the causes", recording.until):
-            return explain_subject(recording, subject)
+        return _explain_subject(run, subject, at)
 
     expect = expect or expectations_of(run)
     running = replay.running if replay else checked(run if at is None else moment_of(run, at), expect)
     check = violation(running, "" if subject == VIOLATION else subject, expect)
     with showing_progress("Tracing the causes", running.session.world.now):
         return of_violation(Graph.of(running.recording), check)
+
+
+def _explain_subject(run: Recording | Scenario, subject: str, at: str | None) -> Explanation:
+    """Explain anything but a check. If possible, the run that records a scenario samples the subject too."""
+    samples = None
+    if isinstance(run, Scenario) and at is None and is_about_state(subject):
+        samples = Samples(subject)
+        recording = recording_of(run, look=samples.take)
+    else:
+        recording = moment_of(run, at)
+    with showing_progress("Tracing the causes", recording.until):
+        return explain_subject(recording, subject, samples=samples)
 
 
 def as_json(explanation: Explanation, notice: str = "") -> str:

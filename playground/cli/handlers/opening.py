@@ -34,7 +34,7 @@ from playground.io import (
     tell,
     this_release,
 )
-from playground.runner import Run
+from playground.runner import recording_of
 from playground.scripts.files import Expectations, Scenario, announce_cost, edited
 from playground.system_api import planted_now, with_bug
 
@@ -80,8 +80,8 @@ class OpenRun(NamedTuple):
             announce_cost([scenario])
         if given is None:
             return self._replace(run=scenario)
-        with showing_progress(f"Running {scenario.name}"), Run.guarded(scenario, given=given) as running:
-            return OpenRun(running.play().recording, scenario=scenario)
+        with showing_progress(f"Running {scenario.name}"):
+            return OpenRun(recording_of(scenario, given), scenario=scenario)
 
     @property
     def plant(self) -> str | None:

@@ -31,7 +31,7 @@ from playground.io import (
     write_duration,
 )
 from playground.model import Spec
-from playground.runner import played
+from playground.runner import recording_of
 from playground.scripts.files import Expectations, Scenario, all_names, is_built_in, load
 
 VERSION = 1
@@ -207,7 +207,7 @@ def named(argument: str, seed: int | None = None) -> Recording | Scenario:
 
 def recorded(run: Recording | Scenario) -> Recording:
     """The recording itself, or that of the scenario's run."""
-    return run if isinstance(run, Recording) else played(run).recording
+    return run if isinstance(run, Recording) else recording_of(run)
 
 
 def moment_of(run: Recording | Scenario, at: str | None) -> Recording:

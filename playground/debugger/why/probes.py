@@ -22,6 +22,24 @@ from playground.system_api import Inspection
 Probe = Callable[[Session], object]
 """A function that reads the value to be explained from the current state of a session."""
 
+FIELD = re.compile(r"[A-Za-z_]\w*(\.\w+)+")
+"""Matches a path to a field, such as `n3.raft.term`."""
+
+
+def probe_for(subject: str, session: Session, service: str) -> tuple[str, Probe]:
+    """Return a field or a question with its implied services, and its probe. Raises BadInput."""
+    if FIELD.fullmatch(subject):
+        return subject, field_probe(subject, service or session.spec.services[0].name)
+    return question_probe(subject, session, service)
+
+
+def probe_or_none(probe: Probe, session: Session) -> object:
+    """Return the probe's value, or None if its subject does not exist yet at this point of the run."""
+    try:
+        return probe(session)
+    except BadInput:
+        return None
+
 
 def question_probe(subject: str, session: Session, service: str) -> tuple[str, Probe]:
     """Parse a question or condition, and return its text with implied services filled in, and a probe for it.

@@ -17,11 +17,10 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable
-from contextlib import suppress
 from typing import NamedTuple
 
 from playground.checks import CheckResult, Finding
-from playground.cluster import Recording, Session, play_again
+from playground.cluster import Recording, Session
 from playground.debugger.why.absence import (
     lost_by,
     stalled_by,
@@ -29,8 +28,9 @@ from playground.debugger.why.absence import (
 from playground.debugger.why.chains import absence_reason, chain, fault_reason, hide_from_summary
 from playground.debugger.why.graph import UNTRACED, Flight, Graph, Point
 from playground.debugger.why.missed import missed_write
-from playground.debugger.why.probes import Probe, field_probe, question_probe
+from playground.debugger.why.probes import Probe, probe_for, probe_or_none
 from playground.debugger.why.replicas import diverged
+from playground.debugger.why.sampling import Samples
 from playground.debugger.why.summary import (
     Reason,
     Weight,
@@ -47,8 +47,6 @@ from playground.text import difference, format_value
 
 RECENT = 2_000_000
 """The final period of a run that is searched first for a change (us). Probing every turn can cost 1 ms per turn."""
-SAMPLE_INTERVAL = 200_000
-"""The time between two samples of a run that has no graph yet (us)."""
 MAX_UNABRIDGED_LENGTH = 40
 """The longest value that is shown in full in a change (characters). For longer ones, only the difference is shown."""
 
@@ -59,8 +57,6 @@ _MAX_VALUE_LENGTH = 120
 
 MESSAGE = re.compile(r"#([0-9]{1,18})")
 """Matches a message number, such as `#48`."""
-FIELD = re.compile(r"[A-Za-z_]\w*(\.\w+)+")
-"""Matches a path to a field, such as `n3.raft.term`."""
 TIMED = re.compile(r"\b(rate|lease|hint-age|stopped|unread|unread-each)\(")
 """Matches the questions whose value depends on the clock, and so can change without a turn."""
 ROLE = re.compile(r"^role\(([\w-]+), ([\w-]+)\)$")
@@ -87,7 +83,9 @@ class Explanation(NamedTuple):
 # ---------------------------------------------------------------- queries
 
 
-def explain_subject(recording: Recording, subject: str, service: str = "", graph: Graph | None = None) -> Explanation:
+def explain_subject(
+    recording: Recording, subject: str, service: str = "", graph: Graph | None = None, samples: Samples | None = None
+) -> Explanation:
     """Explain `subject` as of the end of the recording. Raises BadInput if the subject is invalid.
 
     The subject is one of:
@@ -97,7 +95,8 @@ def explain_subject(recording: Recording, subject: str, service: str = "", graph
     - a field of a machine's view, such as `n3.term` or `n3.raft.term`;
     - a question or condition in the script language, such as `role(n1)`.
 
-    `service` is the default for subjects that name none. Passing an existing `graph` of the run saves work.
+    `service` is the default for subjects that name none. Passing an existing `graph` of the run saves work, as do
+    `samples` of the subject that were taken while the run was recorded.
     """
     subject = subject.strip()
     if message := MESSAGE.fullmatch(subject):
@@ -116,9 +115,10 @@ def explain_subject(recording: Recording, subject: str, service: str = "", graph
 
     start_of_run = -recording.spec.head_start  # A cluster may boot before time zero.
     if graph is None:
-        subject, probe, since = _sample(recording, subject, service)
+        samples = samples or Samples.of_replay(recording, subject, service)
+        subject, probe, since = samples.last_change()
     else:
-        subject, probe = _probe_for(subject, graph.session, service)
+        subject, probe = probe_for(subject, graph.session, service)
         since = recording.until - RECENT
 
     # Probing requires a graph that has not been played. Try the end of the run first, because probing is slow.
@@ -127,35 +127,6 @@ def explain_subject(recording: Recording, subject: str, service: str = "", graph
     if recent_change.reasons or (keyframe is None and since <= start_of_run):
         return recent_change
     return _explain_last_change(Graph(recording), subject, probe, since=start_of_run)
-
-
-def _probe_for(subject: str, session: Session, service: str) -> tuple[str, Probe]:
-    """Return a field or a question with its implied services, and its probe. Raises BadInput."""
-    if FIELD.fullmatch(subject):
-        return subject, field_probe(subject, service or session.spec.services[0].name)
-    return question_probe(subject, session, service)
-
-
-def _sample(recording: Recording, subject: str, service: str) -> tuple[str, Probe, int]:
-    """Replay the run without a graph, which is cheap, and sample the subject. Raises BadInput if it is invalid.
-
-    Return `_probe_for` at the end of the run, and an instant after which the value has changed (us). That is the start
-    of the run if all samples are equal.
-    """
-    session = Session(recording.spec, recording.seed)
-    samples = []
-    for at in (*range(0, recording.until, SAMPLE_INTERVAL), recording.until):
-        play_again(session, recording, at)
-        with suppress(BadInput):  # The subject may name a node that joins later.
-            full_subject, probe = _probe_for(subject, session, service)
-            samples.append((at, full_subject, _probe_or_none(probe, session)))
-
-    full_subject, probe = _probe_for(subject, session, service)
-    final_value = _probe_or_none(probe, session)
-    different = [at for at, sampled, value in samples if sampled == full_subject and value != final_value]
-    # The value before the change is read at the first point from that instant on, so start one sample earlier.
-    since = different[-1] - SAMPLE_INTERVAL if different else -recording.spec.head_start
-    return full_subject, probe, since
 
 
 def _explain_message_number(recording: Recording, number: int, graph: Graph | None) -> Explanation:
@@ -413,12 +384,12 @@ def _find_last_change(graph: Graph, probe: Probe, since: int) -> tuple[Point | N
 
     Returns the last point that changed the value (or None), and up to two of the latest values, oldest first.
     """
-    values = [_probe_or_none(probe, graph.session)] if since <= graph.since else []
+    values = [probe_or_none(probe, graph.session)] if since <= graph.since else []
     change = None
     for point in graph.play():
         if point.at < since:
             continue
-        value = _probe_or_none(probe, graph.session)
+        value = probe_or_none(probe, graph.session)
         if not values:
             values = [value]
         elif value is not values[-1] and value != values[-1]:  # NaN differs from itself, but has not changed.
@@ -454,13 +425,6 @@ def _describe_change(subject: str, before: object, after: object, when: str) -> 
         if location:
             subject += f", at {location},"
     return f"{subject} changed from {old_text} to {new_text} at {when}"
-
-
-def _probe_or_none(probe: Probe, session: Session) -> object:
-    try:
-        return probe(session)
-    except BadInput:  # The subject does not exist yet at this point of the run.
-        return None
 
 
 def _format_briefly(value: object) -> str:
