@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from itertools import groupby
+from operator import is_
 from typing import Any
 
 from rich.style import Style
@@ -18,6 +19,8 @@ from tui.filming.shapes import outline
 
 BYTES_PER_NUMBER = 3
 """An estimate for a row's inks and counts in JSON."""
+MOST_RECENT = 2_000
+"""The most painted rows that are kept to recognize them in the next pictures."""
 
 
 class CellTable:
@@ -30,12 +33,26 @@ class CellTable:
         self._ink_numbers: dict[tuple[Style, bool], int] = {}
         """By style, and whether the cells hold text."""
         self._inks: list[tuple[str | bool, ...]] = []
+        self._recent: dict[tuple[str, ...], tuple[list[Style], int]] = {}
+        """By its characters: the styles and the number of a recent row. Most rows are the same in the next picture."""
         self.size = 0
         """The approximate size of the rows before compression, in bytes."""
 
     def number_of(self, painted: Row) -> int:
         """Return the number of a row, and store the row if it is new."""
         chars, styles = painted
+        key = tuple(chars)
+        known = self._recent.get(key)
+        if known is not None and all(map(is_, known[0], styles, strict=True)):
+            return known[1]
+
+        if len(self._recent) >= MOST_RECENT:
+            self._recent.clear()
+        number = self._store(chars, styles)
+        self._recent[key] = styles.copy(), number
+        return number
+
+    def _store(self, chars: list[str], styles: list[Style]) -> int:
         runs: list[int] = []
         x = 0
         for _, cells in groupby(styles, id):

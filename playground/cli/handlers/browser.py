@@ -10,13 +10,24 @@ from playground.debugger.saved_runs import only_allowing
 from playground.debugger.sharing import LINE, address_in
 from playground.experiments import story_of
 from playground.export import render_film_page
-from playground.io import BadInput, Output, as_argument, say, showing_progress, visible
+from playground.io import (
+    BadInput,
+    Output,
+    as_argument,
+    freeze_loaded_code,
+    say,
+    showing_progress,
+    visible,
+    with_lazy_collector,
+)
 from playground.scripts.files import Expectations, load
 
 
 @showing_progress("Exporting")
+@with_lazy_collector()
 def export_page(runs: tuple[str, ...], html: str, seed: int | None, title: str | None, force: bool) -> int:
     """Write the page. Returns 3 if a stored run is no longer the saved one."""
+    freeze_loaded_code()
     output = Output("--html", html, force, runs)
     names = [os.path.basename(path) for path in runs]
     names = [

@@ -24,6 +24,7 @@ from playground.io import (
     tell,
     tick,
     visible,
+    with_lazy_collector,
 )
 from playground.model.catalogue import INTRODUCTIONS, system_called
 from playground.scripts.files import SCRIPT_SUFFIX, SCRIPTS
@@ -310,6 +311,7 @@ def _html(course: Course, name: str, page_file: Output | None) -> None:
 
 
 @showing_progress("Recording the lesson")
+@with_lazy_collector()
 def _write_page(lesson: Lesson, links: list[tuple[str, str]], page_file: Output | None) -> None:
     """Write the web page of a lesson to the file, or print it if there is none."""
     from playground.teaching.lessons import web_page
