@@ -3,7 +3,10 @@
 The usual input is six simulated seconds of three systems on three nodes, with two faults. Each measurement runs in a
 process that is forked after a warm-up, so the start of Python and the imports do not hide the growth. It needs Linux.
 
-Run alone: python tests/bench/growth.py [--interfaces run why] [--dimensions nodes faults] [--factor 10]
+For the usual input, it also compares `why`, `trace`, `export` and `learn --html` with a plain `run`. Pass
+`--dimensions` without names to measure only that.
+
+Run alone: python tests/bench/growth.py [--interfaces run why] [--dimensions nodes faults] [--factor 10] [--rounds 5]
 """
 
 import argparse
@@ -87,6 +90,9 @@ class Size(NamedTuple):
         Path(SCRIPT).write_text("\n".join((*self.settings(), *self.steps())), encoding="utf-8")
 
 
+WARM_UP = Size(duration=2, topics=1, traffic=2)
+
+
 class Cost(NamedTuple):
     """CPU seconds, and the MiB by which the peak memory exceeds that of the warm process."""
 
@@ -135,6 +141,7 @@ INTERFACES: dict[str, Callable[[Size], object]] = {
     "each-fault": partial(command, f"run {CLUSTER} --each-fault --jobs 1"),
     "blame": partial(command, f"blame {SCRIPT} --jobs 1"),
     "why": partial(command, f"why {SCRIPT} role(n1,raft)"),
+    "trace": partial(command, f"trace {SCRIPT}"),
     "export": partial(command, f"export {SCRIPT} --force --html e.html"),
     "learn": partial(command, f"learn {SCRIPT} --force --html l.html"),
     "Trio": partial(run_simulated, trio_test),
@@ -144,6 +151,8 @@ IGNORED = {"each-fault": ("duration", "faults", "captions"), "Trio": ("captions"
 """The dimensions that an interface does not have."""
 RERUN_FOR_EACH = {"each-fault": "nodes", "blame": "faults"}
 """The dimension that multiplies an interface's runs, besides the size of each run."""
+MOST_PLAIN_RUNS = {"why": 1.6, "trace": 1.2, "export": 2, "learn": 2}
+"""The most time that an interface may take for the usual input, as a multiple of the time of `run`."""
 
 
 # ---------------------------------------------------------------- measuring
@@ -179,8 +188,32 @@ def cost_of(interface: str, size: Size) -> Cost:
 
 
 def costs_of(interface: str, sizes: list[Size]) -> list[object]:
-    cost_of(interface, Size(duration=2, topics=1, traffic=2))
+    cost_of(interface, WARM_UP)
     return [forked(partial(cost_of, interface, size)) for size in sizes]
+
+
+def least_seconds(interfaces: list[str], rounds: int) -> dict[str, float]:
+    """Return each interface's least time for the usual input. They take turns, so that a slow period affects all."""
+    for interface in interfaces:
+        cost_of(interface, WARM_UP)
+    times: dict[str, list[float]] = {interface: [] for interface in interfaces}
+    for _ in range(rounds):
+        for interface in interfaces:
+            times[interface].append(Cost(*forked(partial(cost_of, interface, Size()))).seconds)
+    return {interface: min(seconds) for interface, seconds in times.items()}
+
+
+def report_plain_runs(chosen: list[str], rounds: int) -> bool:
+    """Compare the chosen interfaces with `run`. Return whether each is within its target."""
+    interfaces = [interface for interface in chosen if interface in MOST_PLAIN_RUNS]
+    if not interfaces or not rounds:
+        return True
+    seconds = forked(partial(least_seconds, ["run", *interfaces], rounds))
+    is_met = True
+    for interface in interfaces:
+        ratio = seconds[interface] / seconds["run"]
+        is_met &= Figure(f"{interface}, in plain runs", ratio, at_most=MOST_PLAIN_RUNS[interface]).report()
+    return is_met
 
 
 def events_of(size: Size) -> int:
@@ -210,12 +243,16 @@ def column(interface: str, large: dict[str, Size], events: dict[str, float], fac
 def main() -> int:
     options = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     options.add_argument("--interfaces", nargs="+", choices=INTERFACES, default=list(INTERFACES))
-    options.add_argument("--dimensions", nargs="+", choices=Size._fields, default=Size._fields)
+    options.add_argument("--dimensions", nargs="*", choices=Size._fields, default=Size._fields)
     options.add_argument("--factor", type=int, default=10)
+    options.add_argument("--rounds", type=int, default=3, help="of the comparison with a plain run; 0 omits it")
     chosen = options.parse_args()
     large = {name: Size()._replace(**{name: chosen.factor * getattr(Size(), name)}) for name in chosen.dimensions}
 
     with TemporaryDirectory() as folder, chdir(folder):
+        is_fast_enough = report_plain_runs(chosen.interfaces, chosen.rounds)
+        if not large:
+            return int(not is_fast_enough)
         usual = forked(partial(events_of, Size()))
         events = {name: forked(partial(events_of, size)) / usual for name, size in large.items()}
         measured = [column(interface, large, events, chosen.factor) for interface in chosen.interfaces]
@@ -227,7 +264,7 @@ def main() -> int:
     ]
     for row in rows:
         print(f"| {' | '.join(row)} |")
-    return int(not all(is_met for _, is_met in measured))
+    return int(not (is_fast_enough and all(is_met for _, is_met in measured)))
 
 
 if __name__ == "__main__":

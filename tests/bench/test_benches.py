@@ -26,7 +26,7 @@ SMALL = {
     "branching.py": (["--only", "vote-not-saved", "--seconds", "0.01"], "caught of 1"),
     "shares.py": (["--seeds", "1", "--systems", "synod"], "Shares of a seed's time"),
     "chaos_script.py": (["--rounds", "1"], "outage.chaos"),
-    "growth.py": (["--factor", "2", "--dimensions", "captions"], "simulated events"),
+    "growth.py": (["--factor", "2", "--dimensions", "captions", "--rounds", "1"], "simulated events"),
     "startup.py": (["--rounds", "1"], "playground --version"),
     "screen.py": (["--frames", "3", "--only", "frames", "--map"], "at the default speed"),
     "sweep.py": (["--seeds", "10", "--rows", "overhead"], "ms a seed"),
