@@ -14,7 +14,7 @@ PYTEST := -m pytest --numprocesses auto --dist worksteal
 # The tests start many interpreters, and without cached bytecode each would compile the project again.
 unexport PYTHONDONTWRITEBYTECODE
 
-.PHONY: play fast style test test-ci test-fast test-long costs kazoo stories digests promised-names pictures animation lint tables docs bench bench-compare clean
+.PHONY: play fast style test test-slow test-ci test-fast test-long costs kazoo stories digests promised-names pictures animation lint tables docs bench bench-compare clean
 
 play: $(VENV)/.installed
 	@$(BIN)/playground
@@ -33,16 +33,26 @@ test: style
 	  $(BIN)/python $(PYTEST) --numprocesses logical --quiet; tests=$$?; \
 	  wait $$mypy; types=$$?; printf 'mypy: '; cat build/mypy.txt; exit $$((tests || types))
 
-# All that CI checks: also the types on Windows and macOS, and the slow tests.
+# The types on Windows and macOS, and the slow tests, or one part of them: make test-slow PART=2/3
 # Its last lines name each test that was skipped, and the program that it lacks.
-test-ci: test
-	@$(BIN)/python -P tests/tools/platforms.py > build/platforms.txt 2>&1 & mypy=$$!; \
-	  $(BIN)/python $(PYTEST) --quiet --durations 10 -m 'slow and not long'; tests=$$?; \
+PART ?= 1/1
+
+test-slow: $(VENV)/.installed-test
+	@mkdir -p build; $(BIN)/python -P tests/tools/platforms.py > build/platforms.txt 2>&1 & mypy=$$!; \
+	  $(BIN)/python $(PYTEST) --quiet --durations 10 -m 'slow and not long' --part $(PART); tests=$$?; \
 	  wait $$mypy; types=$$?; cat build/platforms.txt; exit $$((tests || types))
 
+# All that CI checks.
+test-ci: test
+	@$(MAKE) --no-print-directory test-slow
+
 # Further seeds and sizes, every way to install, real servers, and many more hostile inputs, other ones each time.
+# The seeds and sizes take turns from week to week. To run all of them: make test-long ROTATION=
+ROTATION ?= $(shell expr $$(date +%s) / 604800)
+IN_TURN = $(if $(ROTATION),--rotation $(ROTATION))
+
 test-long: $(VENV)/.installed-test $(VENV)/.installed-install $(CLIENTS)/.installed
-	NODE_PATH="$(abspath $(CLIENTS))/node_modules" QUIX_PYTHON="$(abspath $(CLIENTS))/bin/python" $(BIN)/python $(PYTEST) -m long
+	NODE_PATH="$(abspath $(CLIENTS))/node_modules" QUIX_PYTHON="$(abspath $(CLIENTS))/bin/python" $(BIN)/python $(PYTEST) -m long $(IN_TURN)
 	$(BIN)/python -m pytest --numprocesses auto -m '' --hypothesis-profile=long tests/playground/cli/test_hostile_input.py
 
 # What each test, fixture and file costs, and which tests have the wrong mark: make costs TESTS='-m long tests/tui'

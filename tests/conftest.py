@@ -5,6 +5,7 @@ from __future__ import annotations
 import gc
 import multiprocessing
 import os
+import shlex
 import shutil
 import signal
 import sys
@@ -52,6 +53,8 @@ collect_ignore = {"linux": [], "win32": NEED_LINUX + NEED_UNIX}.get(sys.platform
 
 def pytest_addoption(parser: pytest.Parser) -> None:
     parser.addoption("--accept", action="store_true", help="rewrite the expected transcripts and screenshots")
+    parser.addoption("--rotation", type=int, help="run only the long seeds and sizes whose turn this number gives")
+    parser.addoption("--part", default="1/1", metavar="K/N", help="run only the K-th of N parts of the files")
 
 
 def pytest_configure(config: pytest.Config) -> None:
@@ -121,9 +124,32 @@ def pytest_collection_modifyitems(items: list[pytest.Item], config: pytest.Confi
     """
     _refuse_functions_that_ci_never_runs(items, config)
     yield
+    _keep_own_share(items, config)
     if is_worker():
         screen = f"{Path(__file__).parent / 'tui'}{os.sep}"
         items.sort(key=lambda item: not str(item.path).startswith(screen))
+
+
+def _keep_own_share(items: list[pytest.Item], config: pytest.Config) -> None:
+    """Deselect the tests of other jobs, and the long cases of other rotations."""
+    part, parts = map(int, config.option.part.split("/"))
+    waiting = set()
+    if config.option.rotation is not None:
+        long = [item.nodeid for item in items if item.get_closest_marker("long")]
+        waiting = set(long) - tiers.in_rotation(long, config.option.rotation)
+
+    def is_own(item: pytest.Item) -> bool:
+        return item.nodeid not in waiting and tiers.part_of(item.nodeid, parts) == part
+
+    config.hook.pytest_deselected(items=[item for item in items if not is_own(item)])
+    items[:] = filter(is_own, items)
+
+
+def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter, config: pytest.Config) -> None:
+    """The next rotation has other seeds, so print the command that repeats each failure."""
+    if config.option.rotation is not None:
+        for report in terminalreporter.stats.get("failed", []):
+            terminalreporter.line(f"To repeat this failure: python -m pytest -m '' {shlex.quote(report.nodeid)}")
 
 
 def _refuse_functions_that_ci_never_runs(items: list[pytest.Item], config: pytest.Config) -> None:

@@ -448,7 +448,7 @@ def test_the_workflow_runs_each_tool_of_make_test_with_the_pinned_versions() -> 
 
 def test_the_workflow_runs_the_slow_and_the_long_tests() -> None:
     workflow = (ROOT / ".github" / "workflows" / "tests.yml").read_text(encoding="utf-8")
-    assert {"test-ci", "test-long"} <= set(re.findall(r"- run: make (\S+)", workflow))
+    assert {"test-slow", "test-long"} <= set(re.findall(r"- run: make (\S+)", workflow))
 
 
 def test_the_check_that_guards_changes_fails_when_the_tests_fail(tmp_path: Path) -> None:

@@ -1,5 +1,5 @@
 # What `make test` runs, with the same versions, on Linux, macOS and Windows. Windows has no make, so it is spelt out.
-# The slow tests run on Linux only.
+# The slow tests run on Linux only, in three jobs.
 # Once a week, and when it is started by hand, also `make test-long` on Linux.
 name: Tests
 on:
@@ -42,8 +42,12 @@ jobs:
         run: uv run --no-sync mypy
 
   slow:
+    strategy:
+      fail-fast: false
+      matrix:
+        part: [1, 2, 3]
     runs-on: ubuntu-latest
-    timeout-minutes: 90
+    timeout-minutes: 30
     steps:
       - uses: actions/checkout@v4
         with:
@@ -56,12 +60,12 @@ jobs:
           node-version: 26
       # Tests are skipped if their program is missing. The runner image already includes Chromium.
       - run: sudo apt-get update && sudo apt-get install --yes --no-install-recommends tmux kcat redis-tools zsh fish
-      - run: make test-ci
+      - run: make test-slow PART=${{ matrix.part }}/${{ strategy.job-total }}
 
   long:
     if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
     runs-on: ubuntu-latest
-    timeout-minutes: 180
+    timeout-minutes: 120
     steps:
       - uses: actions/checkout@v4
         with:
