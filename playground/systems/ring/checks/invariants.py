@@ -33,13 +33,14 @@ LOOK = 500_000
 class ServerSnapshot:
     """What a server had after its last turn."""
 
-    __slots__ = ("exchanges", "indirect", "probes", "reads", "ring", "state")
+    __slots__ = ("exchanges", "indirect", "probes", "reads", "ring", "state", "timers")
 
     def __init__(self, state: State) -> None:
         self.state = state
         self.ring: Ring = state.ring
         self.exchanges = state.exchanges_done
         self.probes = state.membership.round
+        self.timers = progress.NeededTimers(state.settings)
         self.indirect: set[int] = set()
         """The open probes whose target has not answered in time, so that helpers were asked."""
         self.reads: dict[int, Operation] = {}
@@ -102,7 +103,11 @@ class RingInvariants(ProtocolInvariants[State]):
         return general.derived(state)
 
     def timers(self, state: State) -> Iterable[str]:
-        return progress.needed_timers(state, self._known[state.name].indirect)
+        known = self._known[state.name]
+        return known.timers.unchecked(state, known.indirect)
+
+    def timer_stopped(self, node: str, name: str) -> None:
+        self._known[node].timers.stopped(name)
 
     def promise_changed(self, turn: Turn, state: State, before: Acceptor | None) -> None:
         now = state.acceptor

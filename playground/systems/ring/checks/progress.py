@@ -4,44 +4,70 @@ A run notices a node that is stuck only if no later restart or new epoch frees i
 """
 
 from collections.abc import Container, Iterator
+from itertools import filterfalse
 
 from algorithms.lives import Life
 from algorithms.machine import Record
 from algorithms.ring import commit_log
 from algorithms.ring.machine import NUMBERS
 from algorithms.ring.membership import SUSPECTED
+from algorithms.ring.settings import RingSettings
 from algorithms.ring.state import State
 
 
-def needed_timers(state: State, indirect: Container[int]) -> Iterator[str]:
-    """A timer for everything that the node waits for. `indirect` are the probes that it has passed on to helpers."""
-    yield from ("probe", "hints", "strays", "tombstones")
-    settings = state.settings
-    optional = {
-        "anti_entropy": settings.anti_entropy,
-        "flush": settings.hint_files,
-        commit_log.TIMER: settings.syncs_periodically,
-    }
-    yield from (timer for timer, is_on in optional.items() if is_on)
-    for number in state.operations:
-        yield f"op {number}"
-    for number, exchange in state.exchanges.items():
-        yield f"exchange {number}" if exchange.waiting else f"paced {number}"
-    for number in state.membership.probes:
-        yield f"probe-failed {number}" if number in indirect else f"probe-silent {number}"
-    for name, member in state.membership.standing.items():
-        if member.status == SUSPECTED:
-            yield f"suspicion {name}"
-    if state.moving is not None:
-        yield "moving"
-    if state.unheard:
-        yield "unheard"
-    if state.transition.plan is not None and not state.transition.plan.is_confirmed:
-        yield "operator"
-    if state.proposal is not None or state.transition.pending:
-        yield "proposal"
-    elif state.transition.settling:
-        yield "settle"
+class NeededTimers:
+    """The timers that one life of a node needs. Tell it of each timer that has `stopped`.
+
+    A timer that was found running stays so until it fires or is cancelled. An overloaded node has one for each of
+    hundreds of operations, so those and the periodic ones are named only when they are new or have stopped.
+    """
+
+    def __init__(self, settings: RingSettings) -> None:
+        optional = {
+            "anti_entropy": settings.anti_entropy,
+            "flush": settings.hint_files,
+            commit_log.TIMER: settings.syncs_periodically,
+        }
+        enabled = [timer for timer, is_on in optional.items() if is_on]
+        self._periodic = ("probe", "hints", "strays", "tombstones", *enabled)
+        self._checked_periodic: set[str] = set()
+        self._checked_operations: set[int] = set()
+
+    def stopped(self, timer: str) -> None:
+        """Note that a timer has fired or was cancelled."""
+        if timer.startswith("op "):
+            self._checked_operations.discard(int(timer.removeprefix("op ")))
+        else:
+            self._checked_periodic.discard(timer)
+
+    def unchecked(self, state: State, indirect: Container[int]) -> Iterator[str]:
+        """Yield the timers that must be running now, except those that are known to be.
+
+        `indirect` are the probes that the node has passed on to helpers.
+        """
+        for timer in filterfalse(self._checked_periodic.__contains__, self._periodic):
+            self._checked_periodic.add(timer)
+            yield timer
+        for number in filterfalse(self._checked_operations.__contains__, state.operations):
+            self._checked_operations.add(number)
+            yield f"op {number}"
+        for number, exchange in state.exchanges.items():
+            yield f"exchange {number}" if exchange.waiting else f"paced {number}"
+        for number in state.membership.probes:
+            yield f"probe-failed {number}" if number in indirect else f"probe-silent {number}"
+        for name, member in state.membership.standing.items():
+            if member.status == SUSPECTED:
+                yield f"suspicion {name}"
+        if state.moving is not None:
+            yield "moving"
+        if state.unheard:
+            yield "unheard"
+        if state.transition.plan is not None and not state.transition.plan.is_confirmed:
+            yield "operator"
+        if state.proposal is not None or state.transition.pending:
+            yield "proposal"
+        elif state.transition.settling:
+            yield "settle"
 
 
 def stuck_transfer(state: State) -> str | None:

@@ -8,6 +8,8 @@ from algorithms.machine import Rule
 from playground.runner.run import Run
 from playground.scripts.files.scenario import read_scenario
 from playground.system_api.planted_bugs.mutation import Mutation, planted
+from playground.systems.ring.checks.progress import NeededTimers
+from playground.systems.ring.lookup import servers
 
 pytestmark = pytest.mark.slow
 
@@ -35,6 +37,10 @@ RUNS = {
     "write during a join": ("disk all slow 50ms\nadd node n6 --weight 9\n" + 'put x "a" on c1\nwait 30ms\n' * 16, ""),
     "change without a majority": ("kill n3 n4 n5\nweight n1 2\nwait 1500ms", ""),
     "silent server": ('cut * -> c1\nput x "a" on c1\nwait 3500ms', ""),
+    "unanswered write": (
+        "kill n2 n3 n4 n5\n" + 'put x "a" on c1\nwait 20ms\n' * 20 + "wait 500ms",
+        'client.coordinator = "n1"',
+    ),
     "dead node": ("kill n3 n4 n5\nwait 3s", ""),
     "missed write": (
         'let one = replica(x, 1)\nlet other = replica(x, 2)\nkill other\nput x "a" on c1\nwait 1s\nkill one\n'
@@ -83,6 +89,11 @@ BUGS = [
     ("dead node", "swim:_shuffled", "name != state.name", "name != state.name and state.is_alive(name)",
      "out of its round of probes"),
     ("dead node", "anti_entropy:timed_out", "del state.exchanges[number]", "pass", 'needs its timer "exchange'),
+    # These two timers were found running before they fired, so they must be checked a second time.
+    ("hint", "strays:hand_over", 'state.set_timer("strays", state.settings.hint_interval)',
+     'state.now > 700_000 or state.set_timer("strays", state.settings.hint_interval)', 'needs its timer "strays"'),
+    ("unanswered write", "coordinator:timed_out",
+     'state.set_timer(f"op {operation.number}", max(1, operation.until - state.now))', "pass", 'needs its timer "op '),
     ("missed write", "reads:_found", "join(found, versions, state.last_write_wins)", "found or versions",
      "the merge of the replicas' replies"),
     ("two repairs", "reads:repaired", "_is_ambiguous(operation, source)", "False", "as if n2 had been repaired"),
@@ -91,11 +102,14 @@ BUGS = [
 """The run, a function, a piece of it, what replaces that, and what the finding says."""
 
 
-def failures(run: str) -> dict[str, str]:
+def scenario_text(run: str) -> str:
     steps, settings = RUNS[run]
     text = f'title = "t"\nsteps = """\nwait 200ms\n{steps}\nwait 300ms\n"""\n[cluster]\nservices = ["ring"]\n'
-    text += f"clients = 2\n[cluster.ring]\nvirtual_nodes = 4\n{settings}"
-    checks = Run(read_scenario(text, "t", "t")).play().result().checks
+    return text + f"clients = 2\n[cluster.ring]\nvirtual_nodes = 4\n{settings}"
+
+
+def failures(run: str) -> dict[str, str]:
+    checks = Run(read_scenario(scenario_text(run), "t", "t")).play().result().checks
     failed = (each for each in checks if each.verdict == "fail")
     return {each.name: " ".join(one.sentence for one in each.findings) for each in failed}
 
@@ -113,6 +127,18 @@ def test_a_correct_ring_keeps_its_invariants(run: str) -> None:
 @pytest.mark.parametrize(("run", "function", "old", "new", "sentence"), BUGS, ids=[each[-1] for each in BUGS])
 def test_an_invariant_names_a_planted_bug(run: str, function: str, old: str, new: str, sentence: str) -> None:
     assert sentence in failures_with(run, function, old, new)["lemmas"]
+
+
+def test_a_running_timer_is_named_again_only_after_it_has_stopped() -> None:
+    state = servers(Run(read_scenario(scenario_text("writes"), "t", "t")).session.world, "ring")["n1"]
+    state.operations.update(dict.fromkeys((7, 8, 9)))
+    timers = NeededTimers(state.settings)
+    assert {"probe", "op 7", "op 8", "op 9"} <= set(timers.unchecked(state, ()))
+    assert not list(timers.unchecked(state, ()))
+
+    timers.stopped("op 8")
+    timers.stopped("probe")
+    assert list(timers.unchecked(state, ())) == ["probe", "op 8"]
 
 
 def test_a_stale_read_under_strict_quorums_has_a_check_of_its_own() -> None:
