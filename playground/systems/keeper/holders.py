@@ -52,8 +52,9 @@ class KeeperHolders(Holders):
         }
         self._sessions = expired | {str(session.session_id): (session.client,) for session in tree.sessions.values()}
         free: Owners = {path: () for path in self._locks if self._locks[path] or tree.get(path) is not None}
-        self._locks = free | _held_locks(machine.state)
-        self._belongings = {str(key): _belongings(machine.state, own) for key, own in tree.ephemerals.items() if own}
+        queues = _Queues(machine.state)
+        self._locks = free | _held_locks(machine.state, queues)
+        self._belongings = {str(key): _belongings(queues, own) for key, own in tree.ephemerals.items() if own}
         return (self._sessions, self._locks, self._belongings) != before
 
     def holdings(self) -> Iterator[Holding]:
@@ -70,38 +71,54 @@ class KeeperHolders(Holders):
         return (server,) if is_read else {server, self._timeline.leader or server}
 
 
-def _belongings(state: State, ephemerals: Iterable[str]) -> Belongings:
+class _Queues:
+    """The contenders for the locks and elections of one tree. Each queue is read once, however many wait in it."""
+
+    def __init__(self, state: State) -> None:
+        self._tree = state.tree
+        self._read: dict[tuple[str, tuple[str, ...]], list[Contender]] = {}
+
+    def at(self, path: str, rivals: tuple[str, ...]) -> list[Contender]:
+        """Return the contenders at `path` that want one of `rivals`, in order."""
+        if (path, rivals) not in self._read:
+            directory = self._tree.get(path)
+            self._read[path, rivals] = contenders(directory.children, *rivals) if directory else []
+        return self._read[path, rivals]
+
+    def has_turn(self, path: str, own: Contender) -> bool:
+        """Whether this contender holds the lock, perhaps with other readers or as one of several permits."""
+        rivals = LockRecipe.rivals if own.wants in LockRecipe.rivals else ElectionRecipe.rivals
+        blockers = 0
+        for contender in self.at(path, rivals):
+            if contender >= own or blockers >= own.permits:
+                break
+            if contender.wants != "read" or own.wants != "read":
+                blockers += 1
+        return blockers < own.permits
+
+    def is_shared(self, path: str) -> bool:
+        """A semaphore or a read lock can have several holders, so it does not pass from one to the next."""
+        queue = self.at(path, LockRecipe.rivals)
+        return bool(queue) and (queue[0].permits > 1 or queue[0].wants == "read")
+
+
+def _belongings(queues: _Queues, ephemerals: Iterable[str]) -> Belongings:
     locks = []
-    queues = []
+    awaited = []
     others = []
     for path in sorted(ephemerals):
         match contenders([name_of(path)], *LockRecipe.rivals, *ElectionRecipe.rivals):
-            case [own] if _has_turn(state, parent_of(path), own):
+            case [own] if queues.has_turn(parent_of(path), own):
                 locks.append(parent_of(path))
             case [_]:
-                queues.append(parent_of(path))
+                awaited.append(parent_of(path))
             case _:
                 others.append(path)
-    return Belongings(tuple(locks), tuple(queues), tuple(others))
+    return Belongings(tuple(locks), tuple(awaited), tuple(others))
 
 
-def _has_turn(state: State, path: str, own: Contender) -> bool:
-    """Whether this contender holds the lock, perhaps with other readers or as one of several permits."""
-    directory = state.tree.get(path)
-    rivals = LockRecipe.rivals if own.wants in LockRecipe.rivals else ElectionRecipe.rivals
-    queue = contenders(directory.children, *rivals) if directory else []
-    return sum(contender < own and {contender.wants, own.wants} != {"read"} for contender in queue) < own.permits
-
-
-def _held_locks(state: State) -> Owners:
+def _held_locks(state: State, queues: _Queues) -> Owners:
     """A leadership in an election counts as a lock, since it is the same recipe."""
     parents = {path.rpartition("/")[0] or "/" for paths in state.tree.ephemerals.values() for path in paths}
-    firsts = {path: first_in(state, path) for path in sorted(parents) if not _is_shared(state, path)}
+    firsts = {path: first_in(state, path) for path in sorted(parents) if not queues.is_shared(path)}
     return {path: (client_of_session(state, first.ephemeral_owner),) for path, first in firsts.items() if first}
-
-
-def _is_shared(state: State, path: str) -> bool:
-    """A semaphore or a read lock can have several holders, so it does not pass from one to the next."""
-    directory = state.tree.get(path)
-    queue = contenders(directory.children, *LockRecipe.rivals) if directory else []
-    return bool(queue) and (queue[0].permits > 1 or queue[0].wants == "read")
