@@ -10,6 +10,9 @@ from nodes.observation import Lost, Observation, Turn
 from playground.model import ServiceSpec
 from playground.system_api import system_of
 
+BATCH = 128
+"""The number of turns that are measured together. Between two turns the encoder would find the CPU's caches cold."""
+
 
 class Traffic:
     """Counts messages and bytes, by service and by the type of the message; `World.add_observer(traffic.observe)`.
@@ -19,21 +22,34 @@ class Traffic:
 
     def __init__(self, services: Iterable[ServiceSpec]) -> None:
         self._systems = {service.name: system_of(service.kind) for service in services}
-        self.sent: dict[str, dict[str, list[int]]] = {name: {} for name in self._systems}
-        """By service and type: the number of messages and their bytes."""
+        self._sent: dict[str, dict[str, list[int]]] = {name: {} for name in self._systems}
+        self._uncounted: list[Turn] = []
         self.lost = dict.fromkeys(get_args(LossCause), 0)
         """Packets by the cause of their loss."""
         self._last: Record | None = None
         self._size = 0
 
+    @property
+    def sent(self) -> dict[str, dict[str, list[int]]]:
+        """By service and type: the number of messages and their bytes."""
+        self._count_turns()
+        return self._sent
+
     def observe(self, observation: Observation) -> None:
         """Count what was sent or lost."""
         if type(observation) is Turn:
-            for effect in observation.effects:
-                if type(effect) is Send:
-                    self._count(observation.service, effect.message)
+            self._uncounted.append(observation)
+            if len(self._uncounted) == BATCH:
+                self._count_turns()
         elif type(observation) is Lost:
             self.lost[observation.cause] += 1
+
+    def _count_turns(self) -> None:
+        for turn in self._uncounted:
+            for effect in turn.effects:
+                if type(effect) is Send:
+                    self._count(turn.service, effect.message)
+        self._uncounted.clear()
 
     def _count(self, service: str, message: Record) -> None:
         """One message to several nodes is measured once."""
@@ -41,7 +57,7 @@ class Traffic:
             self._last = message
             self._size = size_of(message)
         name = self._systems[service].message_name(message)
-        count = self.sent[service].setdefault(name, [0, 0])
+        count = self._sent[service].setdefault(name, [0, 0])
         count[0] += 1
         count[1] += self._size
 

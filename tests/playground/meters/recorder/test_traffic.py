@@ -13,7 +13,7 @@ from algorithms.machine import Record, Send, TimerFired
 from algorithms.raft.messages import AppendEntries, RequestVote
 from nodes.observation import Lost, Turn
 from playground.cli.main import _main
-from playground.meters.recorder.traffic import Traffic
+from playground.meters.recorder.traffic import BATCH, Traffic
 from playground.model.spec import service_of
 
 BEAT, VOTE = AppendEntries(3, "n1", 0, 0, (), 0, 1), RequestVote(3, "n1", 0, 0)
@@ -34,6 +34,16 @@ def test_messages_are_counted_and_measured_by_their_type() -> None:
             "RequestVote": {"messages": 1, "bytes": vote},
         }
     }
+
+
+@pytest.mark.parametrize("read_every", [1, 50, 3 * BATCH])
+def test_each_message_is_counted_once_whenever_the_counts_are_read(read_every: int) -> None:
+    made = traffic("raft")
+    size = len(msgspec.msgpack.encode(BEAT))
+    for count in range(1, 3 * BATCH + 1):
+        made.observe(Turn(count, "n1", "raft", TimerFired("beat"), (Send("n2", BEAT),)))
+        if count % read_every == 0:
+            assert made.sent["raft"] == {"AppendEntries": [count, count * size]}
 
 
 def test_a_message_is_called_what_its_envelope_carries() -> None:
