@@ -39,7 +39,9 @@ def color_values(page: Paper, ground: str, labels: tuple[str, ...] = ()) -> None
     """
     for chars, styles in page.rows():
         text = "".join(chars)
-        for value in COLORED_VALUE.finditer(text) if len(text) == len(chars) else ():
+        if len(text) != len(chars) or not any(map(text.__contains__, COLORED_VALUES)):  # Cheaper than the pattern.
+            continue
+        for value in COLORED_VALUE.finditer(text):
             (start, end) = value.span()
             style = styles[value.start()]
             if style.bgcolor is not None and style.bgcolor.name not in (ground, *labels):
