@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING
 
 from algorithms.machine import Record
 from algorithms.placement.fixed_buckets import TOP
-from algorithms.placement.ring import HashRing
+from algorithms.placement.ring import HashRing, Member
 from algorithms.ring.client import RingClient
 from algorithms.ring.commands import Delete, Read, Write
 from algorithms.ring.settings import RingSettings
@@ -43,6 +43,14 @@ def range_names(ring: HashRing) -> tuple[str, ...]:
     return tuple(f"{100 * bound / TOP:.10g}%" for bound in ring.bounds)
 
 
+@lru_cache(maxsize=1_024)  # The meters locate the key of every request, and again in each sample while it is pending.
+def _locate(members: tuple[Member, ...], settings: RingSettings, key: str) -> tuple[str, tuple[str, ...]]:
+    """Return the name of a key's range, and its replicas."""
+    placed = placement(members, settings)
+    number = placed.range_of(placed.position(key))
+    return range_names(placed)[number], tuple(placed.preference_list_at(number, settings.n))
+
+
 def range_of(world: World, service: ServiceSpec, command: Record) -> tuple[str, ...]:
     """The range of the command's key; none while no server is up to say what the ranges are."""
     ring = table(world, service.name)
@@ -50,8 +58,8 @@ def range_of(world: World, service: ServiceSpec, command: Record) -> tuple[str, 
     if ring is None or not ring.members or not isinstance(command, Read | Write | Delete):
         return ()
     assert isinstance(settings, RingSettings), f"A ring is set by RingSettings, not by {settings}."
-    placed = placement(ring.members, settings)
-    return (range_names(placed)[placed.range_of(placed.position(command.key))],)
+    name, _ = _locate(ring.members, settings, command.key)
+    return (name,)
 
 
 def pending_routes(world: World, service: ServiceSpec, client: str) -> list[Route]:
@@ -64,16 +72,14 @@ def pending_routes(world: World, service: ServiceSpec, client: str) -> list[Rout
         return []
     settings = service.settings
     assert isinstance(settings, RingSettings), f"A ring is set by RingSettings, not by {settings}."
-    placed = placement(ring.members, settings)
 
     routes = []
     for request in pending:
         command = request.command
         if request.server and isinstance(command, Read | Write | Delete):
-            number = placed.range_of(placed.position(command.key))
-            replicas = tuple(placed.preference_list_at(number, settings.n))
+            name, replicas = _locate(ring.members, settings, command.key)
             needed = (command.quorum.r or settings.r) if request.is_read else (command.quorum.w or settings.w)
-            routes.append(Route(range_names(placed)[number], request.server, replicas, needed, request.request_id))
+            routes.append(Route(name, request.server, replicas, needed, request.request_id))
     return routes
 
 

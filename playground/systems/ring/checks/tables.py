@@ -4,6 +4,8 @@ There must be one owner for each range in each epoch. The newest table seen dete
 tables have the same epoch, which should not happen, the one of the later proposer counts, as for the nodes themselves.
 """
 
+from functools import lru_cache
+
 from algorithms.machine import counted
 from algorithms.placement.ring import HashRing, Member
 from algorithms.ring.settings import RingSettings
@@ -68,7 +70,7 @@ class Tables:
     def homes_for(self, node: str, key: str, n: int) -> tuple[str, ...]:
         """The home nodes of the key according to this node's table."""
         ring = self._believed.get(node)
-        return _list(placement(ring.members, self.settings), key, n) if ring is not None else ()
+        return _homes_among(ring.members, self.settings, key, n) if ring is not None else ()
 
     def _differ(self, first: tuple[str, int, Ring], node: str, ring: Ring, at: int) -> None:
         self._conflicts[ring.epoch] = None
@@ -108,6 +110,11 @@ def _name(member: Member) -> str:
 
 def _list(ring: HashRing, key: str, n: int) -> tuple[str, ...]:
     return ring.preference_list_at(ring.range_of(ring.position(key)), n)
+
+
+@lru_cache(maxsize=1_024)  # Every response is checked, and finding the ring and hashing the key would dominate that.
+def _homes_among(members: tuple[Member, ...], settings: RingSettings, key: str, n: int) -> tuple[str, ...]:
+    return _list(placement(members, settings), key, n)
 
 
 def share_apart(one: tuple[Member, ...], other: tuple[Member, ...], settings: RingSettings) -> float:
