@@ -33,10 +33,12 @@ class Tally:
 
     def add(self, request: Request) -> None:
         """Count a request that has ended."""
+        took = request.took
+        is_served = request.is_served
         self.ends[request.end] += 1
-        self.longest_wait = max(self.longest_wait, request.took)
+        self.longest_wait = max(self.longest_wait, took)
         if request.has_latency(self._slow_threshold):
-            self.latencies.add(request.took, request.is_served)
+            self.latencies.add(took, is_served)
 
         is_in_time = request.meets(DEADLINE)
         if is_in_time:
@@ -48,7 +50,7 @@ class Tally:
             self.failures.add(request.began, request.ended)
             self.last_failed = max(self.last_failed, request.began)
 
-        if request.is_served:
+        if is_served:
             if request.is_troubled(self._slow_threshold):
                 self.slow += 1
             self.served_at.append(request.ended)

@@ -3,6 +3,8 @@
 from enum import Enum
 from typing import NamedTuple
 
+from msgspec.structs import force_setattr
+
 from algorithms.machine import Record
 from algorithms.units import SECOND
 from playground.health import WHOLE, Cause
@@ -35,7 +37,7 @@ class End(Enum):
     """It was still open when the figures were taken, or when its client was killed or paused."""
 
 
-class OpenRequest(NamedTuple):
+class OpenRequest(Record, frozen=True):
     """A request that has begun. It needs all of its `shards`; there are none if the service is not sharded."""
 
     client: str
@@ -46,11 +48,12 @@ class OpenRequest(NamedTuple):
     shards: tuple[str, ...] = ()
     is_read: bool = False
     topic: str = ""
+    parts: tuple[tuple[str, bool], ...] = ()
+    """Each shard that it needs, with `is_read`. It is derived once, because the meters read it many times."""
 
-    @property
-    def parts(self) -> list[tuple[str, bool]]:
-        """Each shard that it needs, with `is_read`."""
-        return [(shard, self.is_read) for shard in self.shards or (WHOLE,)]
+    def __post_init__(self) -> None:
+        parts = [(shard, self.is_read) for shard in self.shards or (WHOLE,)]
+        force_setattr(self, "parts", tuple(parts))
 
 
 class RouteObstacle(NamedTuple):
