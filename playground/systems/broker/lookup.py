@@ -61,15 +61,17 @@ def clients(world: World, service: str) -> dict[str, BrokerClient]:
 
 def client_views(world: World, service: str) -> dict[str, BrokerClientView]:
     """Return the view of each client and each gateway that is up, by node."""
-    views = {}
-    for name in world.names:
-        machine = client_of(world, name, service) or world.machine(name, service)
-        if not machine or isinstance(machine, BrokerMachine):
-            continue
-        view = machine.view()
-        if isinstance(view, BrokerClientView):
-            views[name] = view
-    return views
+    views = {name: client_view(world, service, name) for name in world.names}
+    return {name: view for name, view in views.items() if view is not None}
+
+
+def client_view(world: World, service: str, name: str) -> BrokerClientView | None:
+    """Return the view of the client or gateway on this node; None if neither is up there."""
+    machine = client_of(world, name, service) or world.machine(name, service)
+    if not machine or isinstance(machine, BrokerMachine):
+        return None
+    view = machine.view()
+    return view if isinstance(view, BrokerClientView) else None
 
 
 def client_of(world: World, name: str, service: str) -> BrokerClient | None:

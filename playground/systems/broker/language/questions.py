@@ -46,7 +46,7 @@ def _fenced(inquiry: Inquiry, node: str) -> bool | None:
 
 
 def _of_client(read: Callable[[BrokerClientView], int], inquiry: Inquiry, node: str) -> int | None:
-    client = lookup.client_views(inquiry.world, _service(inquiry)).get(inquiry.node(node))
+    client = lookup.client_view(inquiry.world, _service(inquiry), inquiry.node(node))
     return read(client) if client is not None else None
 
 
