@@ -238,7 +238,7 @@ class Repetition:
 
     @property
     def keyframes(self) -> Keyframes:
-        """Those of the new branch."""
+        """The keyframes of the new branch."""
         return self._new.keyframes
 
     @property
