@@ -187,4 +187,4 @@ lazy from .signals import handled, interrupts_held, interrupts_noted
 lazy from .tables import DEEPEST, Table, merged, read_toml, types_of_fields
 lazy from .terminal import Outlet, WorkflowCommand, can_show_screen, is_served, outlets, say, say_file, say_json, tell
 lazy from .time_limit import TimeLimit
-lazy from .unpacking import Damaged, room_for, unpack
+lazy from .unpacking import Damaged, decode_url_base64, room_for, unpack

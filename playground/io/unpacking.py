@@ -1,6 +1,7 @@
 """Decompresses what other people have compressed, up to a limit. A few kilobytes of zlib can mean gigabytes."""
 
 import zlib
+from base64 import b64decode
 from collections.abc import Callable
 
 from playground.io.errors import BadInput
@@ -18,6 +19,11 @@ class Damaged(BadInput):
 def room_for(size: int, most: int) -> int:
     """The bytes that any layer inside a file or line of `size` bytes may have, and never more than `most`."""
     return min(most, max(ALWAYS_ALLOWED, GROWTH * size))
+
+
+def decode_url_base64(text: str) -> bytes:
+    """Decode URL-safe Base64 without padding, and skip white space. Raises ValueError."""
+    return b64decode(text.replace("-", "+").replace("_", "/") + "==")  # With `altchars`, a stray "/" gives a warning.
 
 
 def unpack(packed: Callable[[], bytes], most: int, what: str) -> bytes:

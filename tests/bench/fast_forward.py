@@ -19,13 +19,16 @@ KEY_PRESSES = 40
 
 
 async def go(seconds: int) -> tuple[float, ...]:
-    """Return the real seconds that `go` takes from the first screen to this virtual time."""
+    """Return the real seconds that `go` takes from the first screen to this virtual time, and then saving on exit."""
     async with opened(None) as app:
         began = perf_counter()
         app.main.console.answer(f"go {seconds}s")
         while not app.main.run.paused:
             await asyncio.sleep(POLL)
-        return (perf_counter() - began,)
+        arrived = perf_counter()
+        app.main.console.answer("kill n1")
+        app.main.tools.saving.on_quitting()
+        return arrived - began, perf_counter() - arrived
 
 
 async def keys() -> tuple[float, ...]:

@@ -317,9 +317,10 @@ def fast_forward_round(folder: str, seconds: int) -> list[tuple[str, float, str,
     with TemporaryDirectory() as scratch:
 
         def probe(name: str, arguments: str = "") -> list[float]:
-            return printed(folder, probe_program("fast_forward.py", name, arguments), XDG_DATA_HOME=scratch)
+            program = probe_program("fast_forward.py", name, arguments)
+            return printed(folder, program, XDG_DATA_HOME=scratch, XDG_STATE_HOME=scratch)
 
-        [go] = probe("go", str(seconds))
+        go, saving = probe("go", str(seconds))
         plain = plain_run(folder, seconds, scratch)
         until_keys_move, skipping = probe("skip")
         [key] = probe("keys")
@@ -328,6 +329,7 @@ def fast_forward_round(folder: str, seconds: int) -> list[tuple[str, float, str,
     return [
         (f"a plain run of {seconds} s", plain, "s", None),
         (f"go {seconds}s, over a plain run", go / plain, "", 1.4),
+        ("saving that session on exit", saving, "s", 1),
         ("skipping ahead, over a plain run", skipping / quickest, "", 1.4),
         ("from x until the ring's keys move", until_keys_move, "s", 8),
         ("from a key to its picture during go, p95", key, "ms", 100),

@@ -8,7 +8,7 @@ line numbers, and the meaning of its first comment and of its `at` steps.
 import os
 import re
 import zlib
-from base64 import b64decode, urlsafe_b64encode
+from base64 import urlsafe_b64encode
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager, suppress
 from pathlib import Path
@@ -26,6 +26,7 @@ from playground.io import (
     Damaged,
     as_argument,
     brief,
+    decode_url_base64,
     decoded,
     size_with_unit,
     state_folder,
@@ -150,7 +151,7 @@ def kept_copy(script: LinkedScript) -> str:
 
 def _unpacked(packed: str) -> tuple[Pins, str]:
     try:
-        content = unpack(lambda: b64decode(f"{packed}==", b"-_"), MOST_BYTES, "the link's script")
+        content = unpack(lambda: decode_url_base64(packed), MOST_BYTES, "the link's script")
     except Damaged:
         raise BadInput("the link is damaged or truncated; copy the whole link again") from None
     text = decoded(content, "the link's script")

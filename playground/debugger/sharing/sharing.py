@@ -3,7 +3,7 @@
 import os
 import re
 import zlib
-from base64 import b64decode, urlsafe_b64encode
+from base64 import urlsafe_b64encode
 from codecs import BOM_UTF8
 from collections.abc import Sequence
 
@@ -20,6 +20,7 @@ from playground.io import (
     BadInput,
     Damaged,
     brief,
+    decode_url_base64,
     encoding_of,
     nearest,
     read_bytes,
@@ -55,7 +56,7 @@ def read_line(line: str) -> StoredRun:
     if int(found[1]) != VERSION:
         raise BadInput(f"the line uses format version {found[1]}, but this release supports only version {VERSION}")
     try:
-        content = unpack(lambda: b64decode(f"{found[2]}==", b"-_"), room_for(len(line), RECORDING), "the line")
+        content = unpack(lambda: decode_url_base64(found[2]), room_for(len(line), RECORDING), "the line")
     except Damaged:
         raise BadInput("the line is damaged or truncated; copy the whole line again") from None
     return read(content, "the line", len(line))

@@ -205,7 +205,9 @@ LAYOUTS = {
 @pytest.mark.parametrize("layout", LAYOUTS)
 def test_each_students_latest_code_is_found(layout, deliver):
     files, expected = LAYOUTS[layout]
-    assert code_in(deliver(files)) == expected
+    with listening((skipped := []).append):
+        assert code_in(deliver(files)) == expected
+    assert bool(skipped) == ("marks.csv" in files)
 
 
 NODE = "class Echo(Node): ..."
@@ -264,7 +266,7 @@ def test_a_link_to_a_classmates_code_is_not_followed():
 
 @pytest.mark.parametrize(("files", "words"), [({"echo.py": ""}, "one submission"), ({"a.txt": ""}, "no submissions")])
 def test_what_is_no_class_is_refused(files, words):
-    with pytest.raises(BadInput, match=words):
+    with listening([].append), pytest.raises(BadInput, match=words):
         code_in(as_folder(files))
 
 
