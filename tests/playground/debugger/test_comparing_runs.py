@@ -11,7 +11,7 @@ from msgspec.structs import replace
 
 from playground.cluster.recording import Intervention, Recording
 from playground.cluster.session import Session
-from playground.debugger.sharing.sharing import as_line, as_scenario, named, played, read_line
+from playground.debugger.sharing.sharing import as_line, as_scenario, named, read_line
 from playground.debugger.time_travel.comparison import divergence, with_settings
 from playground.debugger.time_travel.keyframes import VALUE, Draft, Keyframe, Keyframes, parts_of
 from playground.experiments.compare.differences import violated_checks
@@ -19,6 +19,7 @@ from playground.experiments.experiment import unjudged
 from playground.experiments.significance import median_interval
 from playground.io.errors import BadInput
 from playground.model.spec import Spec
+from playground.runner.run import played
 from playground.scripts.files.scenario import load, read_scenario
 
 SECOND = 1_000_000
