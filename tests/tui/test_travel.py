@@ -15,9 +15,9 @@ from helpers.screen.piloting import main_screen
 from helpers.tiers import cases
 
 from playground.cluster.digest import Digest
-from playground.debugger.sharing.sharing import played
 from playground.debugger.time_travel.landmarks import landmark
 from playground.model.spec import Spec
+from playground.runner.run import played
 from playground.scripts.files.scenario import load
 from tui.app import PlaygroundApp
 from tui.config import Config

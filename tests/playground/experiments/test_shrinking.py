@@ -17,7 +17,6 @@ from playground.cli.main import _main
 from playground.cluster import recording
 from playground.cluster.recording import Intervention, Recording
 from playground.cluster.session import Session, play_again
-from playground.debugger.sharing.sharing import played
 from playground.debugger.violations import fatal_moment
 from playground.experiments.shrinking import edits
 from playground.experiments.shrinking.attempt import play
@@ -26,6 +25,7 @@ from playground.experiments.shrinking.shrinker import Shrinker
 from playground.io.errors import BadInput
 from playground.language.draws import read_draw, write_draw
 from playground.model.spec import Spec
+from playground.runner.run import played
 from playground.scripts.files.scenario import Expectations, Scenario, load, read_scenario
 
 SPLIT = """

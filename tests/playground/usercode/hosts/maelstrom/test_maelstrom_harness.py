@@ -15,12 +15,12 @@ from playground.cli.main import _main
 from playground.cluster import recording
 from playground.cluster.digest import Digest
 from playground.cluster.session import Session, replay
-from playground.debugger.sharing.sharing import as_scenario, played
+from playground.debugger.sharing.sharing import as_scenario
 from playground.experiments.sweeps.batch import identity, pack, run_batch, version
 from playground.language import write_step
 from playground.nemesis.nemesis import Nemesis
 from playground.runner.evidence import run_scenario as run
-from playground.runner.run import Run
+from playground.runner.run import Run, played
 from playground.scripts.files.scenario import load, read_scenario
 from playground.testing.markers import read_markers
 from playground.usercode.hosts.maelstrom.report import lives

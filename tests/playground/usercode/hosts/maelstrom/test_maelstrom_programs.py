@@ -15,12 +15,13 @@ from playground.cluster import recording
 from playground.cluster.digest import Digest
 from playground.cluster.session import Session, replay
 from playground.config.own_code import with_node
-from playground.debugger.sharing.sharing import as_scenario, played
+from playground.debugger.sharing.sharing import as_scenario
 from playground.debugger.time_travel.branches import Branches
 from playground.experiments.shrinking.shrinker import Shrinker
 from playground.io.consent import APPROVED, RUN_PROGRAMS
 from playground.io.errors import BadInput
 from playground.runner.evidence import run_scenario as run
+from playground.runner.run import played
 from playground.scripts.files.scenario import read_scenario
 from playground.usercode.hosts.maelstrom.guests.guest import ADMITTED, Input
 from playground.usercode.hosts.maelstrom.guests.program import Command, Program

@@ -13,10 +13,10 @@ from playground.cluster import recording
 from playground.cluster.digest import Digest
 from playground.cluster.session import Session, replay
 from playground.config.own_code import hosting
-from playground.debugger.sharing.sharing import played
 from playground.io.errors import BadInput
 from playground.io.notices import listening
 from playground.runner.evidence import run_scenario as run
+from playground.runner.run import played
 from playground.usercode.hosts.maelstrom.guests.guest import ADMITTED, Input
 from playground.usercode.hosts.maelstrom.hosting import PROGRAMS
 from playground.usercode.hosts.maelstrom.recognition import recognise
