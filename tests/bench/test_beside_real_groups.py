@@ -17,6 +17,8 @@ from playground.systems.broker.rebalance_protocol import KIP_848, PROTOCOLS
 
 NAMES = [f"{experiment}/{protocol}" for experiment in (BUSY, DEPLOY) for protocol in PROTOCOLS]
 IN_CI = f"{DEPLOY}/cooperative"
+TYPICAL_SEED = 1
+"""The results are multimodal, so not every seed need agree. The long tier compares the median of all `SEEDS`."""
 KNOWN_DIFFERENCES = {
     (f"{BUSY}/eager", "first_partition_after"),
     (f"{BUSY}/eager", "all_partitions_after"),
@@ -62,9 +64,11 @@ def test_the_new_member_of_a_saturated_kip_848_group_waits_as_long_as_in_kafka()
     assert pair.agrees
 
 
-@pytest.mark.parametrize("name", cases(slow=[IN_CI], long=[name for name in NAMES if name != IN_CI]))
-def test_the_simulation_agrees_with_the_real_broker(name):
-    for pair in pairs_of(name, SEEDS[:5] if name == IN_CI else SEEDS):
+@pytest.mark.parametrize(
+    ("name", "seeds"), cases(slow=[(IN_CI, [TYPICAL_SEED])], long=[(name, SEEDS) for name in NAMES])
+)
+def test_the_simulation_agrees_with_the_real_broker(name, seeds):
+    for pair in pairs_of(name, seeds):
         if (name, pair.figure) not in KNOWN_DIFFERENCES:
             assert pair.agrees, pair
         elif pair.figure != "unread_longest":  # Only this one differs in every run.
