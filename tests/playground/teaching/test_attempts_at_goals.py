@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import re
 import tomllib
+from collections import defaultdict
 from contextlib import closing
 from functools import cache
 from pathlib import Path
@@ -35,6 +36,8 @@ COSTLY = ("file-on-three-nodes", "groups-and-rebalancing", "paxos-for-one-value"
 RACES = ("hunt-vanishing-write", "hunt-wrong-winner", "hunt-second-value")
 
 load = cache(library.load)
+known_races: dict[str, dict[int, bool]] = defaultdict(dict)
+"""A player finds out whether a goal is a race by playing its solution. The players of a lesson share the result."""
 
 
 def attempts(kind: str) -> list:
@@ -53,7 +56,9 @@ def attempts(kind: str) -> list:
 def at_goal(name: str, goal: int) -> closing[LessonPlayer]:
     lesson = load(name)
     page = [number for number, each in enumerate(lesson.pages) if isinstance(each.task, Goal)][goal]
-    return closing(LessonPlayer(lesson, Attempt(name, lesson.edition, page=page, furthest=page)))
+    player = LessonPlayer(lesson, Attempt(name, lesson.edition, page=page, furthest=page))
+    player._races = known_races[name]
+    return closing(player)
 
 
 def type_in(player: LessonPlayer, commands: str) -> None:

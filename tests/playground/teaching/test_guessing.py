@@ -1,10 +1,28 @@
 """The form of the options does not give the answers away."""
 
+from functools import cache
+
 import pytest
 
 from playground.teaching.first_steps import SECTIONS
 from playground.teaching.lessons.guessing import STRATEGIES, Choice, chance, choices_in, success, winners
 from playground.teaching.lessons.library import Course
+
+
+@cache
+def english_choices(name):
+    return choices_in(Course().load(name))
+
+
+def choices_of(name, language):
+    """A translation has the runs of its original, and so the same right options."""
+    if language == "en":
+        return english_choices(name)
+    questions = [each for each in Course(language=language).load(name).questions.values() if each.options]
+    return [
+        Choice(tuple(option.text for option in question.options), original.right)
+        for question, original in zip(questions, english_choices(name), strict=True)
+    ]
 
 
 @pytest.mark.slow
@@ -14,8 +32,8 @@ from playground.teaching.lessons.library import Course
 def test_no_blind_strategy_beats_chance_by_more_than_ten_points(language, part):
     """The whole course's lead is a weighted mean of its parts' leads, so it has the same bound."""
     course = Course(language=language)
-    lessons = [course.load(name) for name in SECTIONS[part] if course.language_of(name) == language]
-    assert winners([choice for lesson in lessons for choice in choices_in(lesson)]) == {}
+    names = [name for name in SECTIONS[part] if course.language_of(name) == language]
+    assert winners([choice for name in names for choice in choices_of(name, language)]) == {}
 
 
 @pytest.mark.parametrize("options", [("Yes, since n1 is up.", "No."), ("是，因为 n1 还在运行。", "否。")])

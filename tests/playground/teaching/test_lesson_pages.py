@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator
+from functools import cache
 from pathlib import Path
 
 import pytest
@@ -42,6 +43,11 @@ def test_a_goal_links_to_its_own_scene_of_the_live_lesson_only_if_the_site_has_o
 
     alone = web_page(taught)
     assert ("href=" in alone, "playground learn" in alone) == (False, True)
+
+
+@cache
+def built_in_page(name: str) -> str:
+    return web_page(load(name), [("All lessons", "course.html")])
 
 
 def open_page(browser: Browser, file: Path, page: str, **device: int) -> None:
@@ -112,7 +118,7 @@ def test_the_key_that_a_caption_names_plays_its_run(browser: Browser, tmp_path: 
 
 @pytest.mark.parametrize("name", cases(slow=["modulo-and-ring"], long=OTHERS_OF_THE_FIRST_HOUR))
 def test_on_a_laptop_each_caption_is_in_sight_beside_a_wide_clip(name: str, browser: Browser, tmp_path: Path) -> None:
-    open_page(browser, tmp_path / "lesson.html", web_page(load(name)), width=1280, height=800)
+    open_page(browser, tmp_path / "lesson.html", built_in_page(name), width=1280, height=800)
     for _ in scenes_shown(browser):
         text, clip = box(browser, "section:not([hidden])"), box(browser, "canvas")
         assert text["right"] < clip["left"]
@@ -123,7 +129,7 @@ def test_on_a_laptop_each_caption_is_in_sight_beside_a_wide_clip(name: str, brow
 
 @pytest.mark.parametrize("name", cases(slow=["modulo-and-ring"], long=OTHERS_OF_THE_FIRST_HOUR))
 def test_on_a_phone_no_scene_is_wider_than_the_screen(name: str, browser: Browser, tmp_path: Path) -> None:
-    open_page(browser, tmp_path / "lesson.html", web_page(load(name)), width=390, height=800, phone=True)
+    open_page(browser, tmp_path / "lesson.html", built_in_page(name), width=390, height=800, phone=True)
     for _ in scenes_shown(browser):
         assert browser.value("document.documentElement.scrollWidth") == 390
         assert 300 < box(browser, "canvas")["width"] <= 390
@@ -132,7 +138,7 @@ def test_on_a_phone_no_scene_is_wider_than_the_screen(name: str, browser: Browse
 
 @pytest.mark.slow
 def test_the_text_of_every_scene_has_the_contrast_of_level_aa_in_both_themes(browser: Browser, tmp_path: Path) -> None:
-    open_page(browser, tmp_path / "lesson.html", web_page(load("first-look"), [("All lessons", "course.html")]))
+    open_page(browser, tmp_path / "lesson.html", built_in_page("first-look"))
     browser.value("document.querySelectorAll('[hidden]').forEach((element) => (element.hidden = false))")
     browser.value("document.querySelectorAll('details').forEach((element) => (element.open = true))")
     assert faint_texts(browser) == []
@@ -167,4 +173,4 @@ def test_a_typed_answer_is_called_right_or_wrong_and_an_empty_one_neither(browse
 
 @pytest.mark.parametrize("name", cases(slow=["first-look"], long=["one-cut-five-reactions", "your-own-server"]))
 def test_the_page_of_a_lesson_is_smaller_than_a_megabyte(name: str) -> None:
-    assert len(web_page(load(name)).encode()) < 1_000_000
+    assert len(built_in_page(name).encode()) < 1_000_000

@@ -3,7 +3,9 @@
 import json
 import tarfile
 from contextlib import closing
+from functools import cache
 from itertools import chain
+from operator import itemgetter
 from pathlib import Path
 
 import msgspec
@@ -15,7 +17,7 @@ from playground.io.release import this_release
 from playground.teaching.lessons import LessonPlayer, library
 from playground.teaching.lessons.attempt import read_attempt
 from playground.teaching.lessons.grading import grade
-from playground.teaching.lessons.stored_marks import are_possible
+from playground.teaching.lessons.stored_marks import ACTIONS, are_possible
 
 RELEASED = Path(__file__).parents[2] / "released"
 RECORDS = {
@@ -25,28 +27,38 @@ RECORDS = {
 }
 PREVOTE = json.loads((RELEASED / "28f93e45" / "prevote-record.json").read_bytes())
 
+load = cache(library.load)
+
 
 @pytest.fixture
 def graded(tmp_path):
     def graded(record, lesson=None):
         (tmp_path / "record.json").write_text(json.dumps(record), "utf-8")
-        return grade(library.load(lesson or record["lesson"]), str(tmp_path / "record.json"))
+        return grade(library.load(lesson) if lesson else load(record["lesson"]), str(tmp_path / "record.json"))
 
     return graded
 
 
-def one_for_each(*fields):
-    """Of the records that agree in these fields, only the first. Most lessons are solved alike in every release."""
+def one_for_each(aspect):
+    """Of the records that agree in this aspect, only the first. Most lessons are solved alike in every release."""
     found = {}
     for key, line in RECORDS.items():
         record = json.loads(line)
-        found.setdefault(repr([record[field] for field in fields]), key)
+        found.setdefault(repr((record["lesson"], aspect(record))), key)
     return list(found.values())
 
 
+def run_of(record):
+    """The reader's commands with their instants, and the time and digest of the cluster at the end."""
+    actions = [(at, text) for _, at, verb, text in record["moves"] if verb in ACTIONS]
+    return actions, record["until"], record.get("ending")
+
+
 FORMATS = [key for key in RECORDS if key[1] == "first-look"]
-SOLUTIONS = [key for key in one_for_each("lesson", "moves", "marks") if key not in FORMATS]
-EDITIONS = [key for key in one_for_each("lesson", "moves", "marks", "edition") if key not in FORMATS + SOLUTIONS]
+DISTINCT = [key for key in one_for_each(itemgetter("moves", "marks", "edition")) if key not in FORMATS]
+RUNS = [key for key in one_for_each(run_of) if key in DISTINCT]
+REPEATS = [key for key in DISTINCT if key not in RUNS]
+"""These have the commands of one of the `RUNS`, but another text of the lesson or other moves between its pages."""
 
 
 @pytest.mark.slow
@@ -65,7 +77,7 @@ def test_no_stored_record_is_taken_for_a_forgery_if_its_run_changes():
         assert are_possible(attempt, library.released(attempt.lesson, attempt.edition)), line
 
 
-@pytest.mark.parametrize(("release", "name"), cases(slow=FORMATS + SOLUTIONS + EDITIONS))
+@pytest.mark.parametrize(("release", "name"), cases(slow=FORMATS + RUNS, long=REPEATS))
 def test_a_record_of_the_lessons_own_solution_keeps_its_marks(release, name, graded):
     record = json.loads(RECORDS[release, name])
     result = graded(record)

@@ -59,7 +59,7 @@ def test_a_failed_expectation_is_visible_and_fails_the_check(shell):
     assert shell("learn my.chaos --check", RAFT + "kill leader\n")[0] == 0
 
 
-@pytest.mark.parametrize(("script", "label"), [(FAILING, "Failed:"), (RAFT + "kill leader\n", "Verdict:")])
+@pytest.mark.parametrize(("script", "label"), [(FAILING, "Failed:"), (RAFT + "kill n1\nwait 100ms\n", "Verdict:")])
 def test_every_export_ends_with_the_verdict_and_warns_unless_the_script_passes(shell, script, label):
     _, dialogue = shell("learn my.chaos --plain", script)
     verdict = [line for line in dialogue.splitlines() if line.startswith(label)][-1]
@@ -155,7 +155,7 @@ def test_a_caption_stays_text(shell):
 
 
 def test_a_saved_dashboard_run_shows_its_tiles_and_its_responses(shell):
-    script = "use screen\n\nat 1s kill n1\n# One.\nat 1.2s raft: put fruit apple\n# Two.\nat 1.8s calm\nwait 1ms\n"
+    script = "use screen\n\nat 1s kill n1\n# One.\nat 1.1s raft: put fruit apple\n# Two.\nat 1.3s calm\nwait 1ms\n"
     _, page = shell("learn my.chaos --html", script)
     frames = {scene.caption: scene.resting_frame for scene in scenes_in(page)}
     assert frames["One."].count(" like ") == 3
@@ -215,7 +215,7 @@ def test_the_advice_on_turning_off_the_workload_works(shell, header, attempt):
 
 @pytest.mark.parametrize(("header", "tiles"), [(RAFT, 1), ("", 3)])
 def test_a_phone_gets_every_tile_in_legible_cells(shell, header, tiles):
-    _, page = shell("learn my.chaos --html", header + "# Crash.\nkill n1\nwait 200ms\n# Done.\n")
+    _, page = shell("learn my.chaos --html", header + "# Crash.\nkill n1\nwait 20ms\n# Done.\n")
     (scene,) = (scene for scene in scenes_in(page) if scene.caption == "Done.")
     phone_pixels = 380
     assert phone_pixels / max(map(len, scene.phone_frames[0].splitlines())) >= 7

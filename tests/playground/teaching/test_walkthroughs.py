@@ -96,7 +96,7 @@ def test_an_example_has_the_digest_of_its_run(name):
     assert Reader(source_of(name)).final_digest() == digest_at_last_step(source_of(name))
 
 
-@pytest.mark.parametrize("seed", cases(slow=[1, 2], long=range(3, 25)))
+@pytest.mark.parametrize("seed", cases(slow=[3, 8], long=[1, 2, *range(4, 8), *range(9, 25)]))
 def test_drawn_faults_have_the_digest_of_their_run(seed):
     script = drawn_script(seed, is_production=seed % 4 == 0)
     expected = digest_at_last_step(script)
@@ -104,7 +104,7 @@ def test_drawn_faults_have_the_digest_of_their_run(seed):
     assert Reader(captioned(script, Random(seed))).final_digest() == expected
 
 
-@pytest.mark.parametrize("seed", cases(quick=[1], slow=range(2, 10), long=range(10, 100)))
+@pytest.mark.parametrize("seed", cases(quick=[1], slow=[2, 5, 7], long=[3, 4, 6, *range(8, 100)]))
 def test_drawn_steps_that_overlap_have_the_digest_of_their_run(seed):
     chance = Random(seed)
     script = RAFT + "\n".join(chance.choices(OVERLAPPING_STEPS, k=6))
