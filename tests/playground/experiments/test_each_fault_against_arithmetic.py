@@ -80,7 +80,7 @@ def high_watermarks(trial, at):
     return {(key, name): each.high_watermark for name, state in states for key, each in state.replicas.items()}
 
 
-@pytest.mark.parametrize("seed", cases(slow=[1, 2, 3], long=range(4, 100)))
+@pytest.mark.parametrize("seed", cases(slow=[1], long=range(2, 100)))
 def test_kafka_stays_down_where_replicas_or_controllers_are_too_few(seed):
     random = Random(seed)
     nodes = random.randint(1, 7)
@@ -152,7 +152,7 @@ def cassandra(seed, random, nodes):
 
 
 @pytest.mark.parametrize("system", [etcd, cassandra])
-@pytest.mark.parametrize("seed", cases(slow=[1, 2], long=range(3, 50)))
+@pytest.mark.parametrize("seed", cases(slow=[1], long=range(2, 50)))
 def test_etcd_and_cassandra_stay_down_where_no_side_has_a_quorum(seed, system):
     random = Random(seed)
     for trial, groups, write, read in system(seed, random, random.randint(1, 7)):

@@ -12,6 +12,7 @@ from playground.io.errors import BadInput
 from playground.labs.exported_gradebook import read_export
 from playground.labs.gradebook import Row
 from playground.labs.grading import Mark
+from playground.labs.lab import Lab, PartSearch
 from playground.labs.submissions import Submission
 
 CANVAS = """\
@@ -156,7 +157,8 @@ def test_what_cannot_be_filled_in_is_refused(content, column, students, words):
 
 
 @pytest.mark.slow
-def test_the_command_writes_a_copy_beside_the_reports():
+def test_the_command_writes_a_copy_beside_the_reports(monkeypatch):
+    monkeypatch.setattr(Lab, "search", lambda lab, part: PartSearch(steps=0))
     Path("export.csv").write_text(CANVAS, "utf-8")
     Path("class").mkdir()
     Path("class/lovelaceada_7_900_echo.py").write_text(subclass("Echo", "pass"), "utf-8")

@@ -11,6 +11,7 @@ import sys
 from pathlib import Path
 
 import pytest
+from helpers.warm import run_python
 
 from playground.cli.main import _main
 from playground.config.sandboxing import UNFILTERED
@@ -52,6 +53,11 @@ def _in_a_directory(tmp_path, monkeypatch):
 
 
 def playground(*words):
+    return run_python("-m", "playground", *words)
+
+
+def in_a_new_process(*words):
+    """Unlike a fork, it begins with the secret in `/proc/PID/environ`."""
     return subprocess.run([sys.executable, "-m", "playground", *words], capture_output=True, text=True, check=False)
 
 
@@ -96,7 +102,7 @@ def test_a_program_needs_consent_and_never_gets_the_secret(monkeypatch):
     assert not Path("seen").exists()
 
     monkeypatch.setenv("PLAYGROUND_RUN_PROGRAMS", "1")
-    assert playground(*words).returncode == 1
+    assert in_a_new_process(*words).returncode == 1
     assert b"PATH=" in Path("seen").read_bytes()
     assert b"private-phrase" not in Path("seen").read_bytes()
 

@@ -20,7 +20,7 @@ from playground.config.own_code import hosting, with_node
 from playground.config.sandboxing import SECRET
 from playground.io.errors import BadInput
 from playground.labs.grading import grade, hidden_seeds
-from playground.labs.lab import Lab, find
+from playground.labs.lab import Lab, PartSearch, find
 from playground.labs.reports import as_gradescope, lines, summary
 from playground.runner.evidence import run_scenario as run
 from playground.scripts.files.scenario import load
@@ -39,7 +39,8 @@ def in_a_folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
 
 
 @pytest.mark.slow
-def test_all_reports_have_the_same_marks_and_the_command_repeats_the_failure(capsys) -> None:
+def test_all_reports_have_the_same_marks_and_the_command_repeats_the_failure(capsys, monkeypatch) -> None:
+    monkeypatch.setattr(Lab, "search", lambda lab, part: PartSearch(steps=1_000))
     Path("echo.py").write_text(CHATTY, encoding="utf-8")
     assert _main(["grade", "echo-lab", ".", "--json", "--junit", "j.xml", "--gradescope", "results.json"]) == 1
     report, results = json.loads(capsys.readouterr().out), json.loads(Path("results.json").read_bytes())

@@ -87,9 +87,11 @@ def test_the_first_hint_is_about_the_broken_rule(mistake, rule, monkeypatch):
 
 @pytest.mark.slow
 @pytest.mark.usefixtures("without_search")
-def test_an_error_11_for_an_overwritten_entry_is_unsafe_even_without_the_search():
-    marks = marks_of(handed_in("unsafe_refuses_overwritten"), "log")
-    assert (points(marks), "error 11" in failures(marks)["deposed-leader"].hint) == (8, True)
+def test_an_error_11_for_an_overwritten_entry_is_unsafe_even_without_the_search(monkeypatch):
+    part = keep_only(monkeypatch, LAB, ["raft-lab/2-log/1-agreement", "raft-lab/2-log/2-deposed-leader"])
+    passed, failed = marks_of(handed_in("unsafe_refuses_overwritten"), part)
+    assert (passed.points, failed.points) == (pytest.approx(0.4 * passed.worth), 0)
+    assert "error 11" in failed.hint
 
 
 @pytest.mark.slow
@@ -112,6 +114,7 @@ def test_only_a_part_that_passes_every_test_gets_the_long_search(monkeypatch):
         "search_node",
         lambda test, steps, *more, **named: asked.append(steps) or search(test, 500, *more, **named),
     )
+    keep_only(monkeypatch, LAB, ["raft-lab/3-persistence/2-vote", "raft-lab/3-persistence/1-restart"])
     marks_of(PLAIN, "persistence")
     marks_of(changed(WRONG["forgets its vote"][1:]), "persistence")
     assert asked == [LAB.search("persistence").full_marks_steps, LAB.search("persistence").steps]

@@ -48,7 +48,7 @@ def run(tmp_path, monkeypatch):
 # ---------------------------------------------------------------- comparisons
 
 
-@pytest.mark.parametrize("seed", cases(quick=[1], slow=[2, 3], long=range(4, 60)))
+@pytest.mark.parametrize("seed", cases(quick=[1], slow=[2], long=range(3, 60)))
 def test_the_faults_have_the_failures_and_outages_of_the_report(seed):
     text = overlapping_script(seed)
     ((service, record),) = script(text)[1].overview.incidents.items()

@@ -39,7 +39,7 @@ def check_findings(scenario):
     return record.findings
 
 
-@pytest.mark.parametrize("seed", cases(slow=[1, 2, 4, 7], long=range(10, 70)))
+@pytest.mark.parametrize("seed", cases(slow=[1, 4, 7], long=[2, *range(10, 70)]))
 def test_the_comparison_of_a_drawn_script_has_all_its_findings(seed):
     check_findings(scenario_of(drawn_script(seed, is_production=seed % 6 == 1)))
 
