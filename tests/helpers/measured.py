@@ -43,6 +43,32 @@ def script(text, *settings, seed=1):
     return run, pickle.loads(pickle.dumps(run.with_overview(run.result())))
 
 
+def lean_scenario(text, *settings):
+    """A chaos script whose runs have no digest and do not check the protocols' invariants."""
+    return replace(scenario_of(text, *settings), is_lean=True)
+
+
+@cache
+def lean_script(text, *settings, seed=1):
+    """Like `script`, for a test that is about neither the digest nor the protocols' invariants."""
+    run = Run(lean_scenario(text, *settings), seed).play()
+    return run, pickle.loads(pickle.dumps(run.with_overview(run.result())))
+
+
+@cache
+def unhealed(text, *settings, seed=1):
+    """Like `lean_script`, but the run ends at its last step.
+
+    Its requests and incidents are those of the whole run. It has no verdict, and lacks the harm that healing reveals.
+    """
+    run = Run(lean_scenario(text, *settings), seed)
+    for _ in run.go_on():
+        if run.script.next_at() is None:
+            break
+    run.hold()
+    return run, pickle.loads(pickle.dumps(run.with_overview(run.result())))
+
+
 def toml_scenario(steps, rest):
     return read_scenario(f'title = "T"\nsteps = """\n{steps}"""\n{rest}', "t", "t.toml")
 

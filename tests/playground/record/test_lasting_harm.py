@@ -3,7 +3,17 @@
 import re
 
 import pytest
-from helpers.measured import MS, SECOND, figures_after, flowing, report, scenario_of, script
+from helpers.measured import (
+    MS,
+    SECOND,
+    figures_after,
+    flowing,
+    lean_scenario,
+    lean_script,
+    report,
+    scenario_of,
+    script,
+)
 from helpers.releases import playground
 from helpers.tiers import cases
 
@@ -24,7 +34,7 @@ READ_COMMITTED = "broker.client.isolation_level=read_committed"
 
 
 def figures_of(steps, *settings):
-    (figures,) = figures_after(scenario_of(steps, *settings)).values()
+    (figures,) = figures_after(lean_scenario(steps, *settings)).values()
     return figures
 
 
@@ -48,7 +58,7 @@ def test_the_first_lines_say_what_stayed_down_and_the_run_still_passes():
     [("kill n1 n2", ["still unavailable", "still unavailable"]), ("kill c1 c2", ['the group "billing" is behind'])],
 )
 def test_a_report_of_several_services_tells_those_that_are_down_from_those_that_are_behind(fault, states):
-    _, result = script(f"{fault}\nwait 3s", 'services=["raft","broker"]', *SMALL)
+    _, result = lean_script(f"{fault}\nwait 3s", 'services=["raft","broker"]', *SMALL)
     assert re.findall('still unavailable|the group "billing" is behind', headline(result)) == states
 
 

@@ -1,7 +1,7 @@
 """The sentences on moves state each fact with its own time, and only the comparisons and names that are wanted."""
 
 import pytest
-from helpers.measured import script
+from helpers.measured import lean_script, script
 
 from playground.record.words.moves import MoveOptions, dated_moves, with_time
 from playground.record.words.outages import instant
@@ -34,7 +34,7 @@ def test_the_broker_is_called_kafka_only_on_request(steps):
 @pytest.mark.slow
 @pytest.mark.parametrize("later", ["add node", "kill n3", "restart n2\nwait 5s"])
 def test_each_leader_change_has_its_own_time(later):
-    figures = script(f"kill n2\nwait 2s\n{later}\nwait 3s", 'services=["broker"]', "nodes=5")[1].figures["broker"]
+    figures = lean_script(f"kill n2\nwait 2s\n{later}\nwait 3s", 'services=["broker"]', "nodes=5")[1].figures["broker"]
     moves = [move for move in figures.moves if move.kind == "leaders"]
     gains = {}
     for move in moves:

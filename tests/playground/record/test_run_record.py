@@ -24,7 +24,7 @@ def recorded(text):
     return run.with_overview(run.result())
 
 
-@pytest.mark.parametrize("seed", cases(quick=[3], slow=[4, 8], long=range(10, 40)))
+@pytest.mark.parametrize("seed", cases(quick=[3], slow=[8], long=[4, *range(10, 40)]))
 def test_a_stored_record_gives_the_same_reports_metrics_and_findings(seed):
     record = recorded(drawn_script(seed, is_production=seed % 8 == 0))
     packed = pickle.loads(pickle.dumps(record.pack()))

@@ -1,7 +1,7 @@
 """What is said of an outage agrees with the requests. In hand-built histories, times are in ms, and 100 is slow."""
 
 import pytest
-from helpers.measured import MS, SECOND, SHARDS, script, toml
+from helpers.measured import MS, SECOND, SHARDS, lean_script, script, toml
 from helpers.outage_histories import (
     Ask,
     healthy,
@@ -78,7 +78,7 @@ def test_once_the_servers_are_back_an_outage_lasts_only_if_a_request_waits_or_fa
 
 @pytest.mark.slow
 def test_each_range_of_a_split_ring_lacks_its_quorum_on_exactly_one_side():
-    _, result = script("partition n1 n2 app1 | n3 n4 n5 app2\nwait 1500ms", *STRICT_RING)
+    _, result = lean_script("partition n1 n2 app1 | n3 n4 n5 app2\nwait 1500ms", *STRICT_RING)
     one, other = result.figures["ring"].periods
     assert {one.client, other.client} == {"app1", "app2"}
     assert len(one.shards) + len(other.shards) == len({*one.shards, *other.shards}) == one.shard_count
@@ -112,7 +112,7 @@ def test_late_answers_do_not_hide_that_none_comes_any_more():
 @pytest.mark.slow
 def test_records_are_held_back_by_a_cut_only_while_it_is_there():
     steps = "at 1s disk n3 full for 3s\nat 1.5s partition n3 n2 | rest for 2s\nwait 500ms"
-    figures = script(steps, BROKER, "broker.client.acks=1")[1].figures["broker"]
+    figures = lean_script(steps, BROKER, "broker.client.acks=1")[1].figures["broker"]
     wait = figures.groups["billing"].held_back
     (phase,) = wait.phases
     assert "partitioned" in phase.cause
@@ -123,7 +123,7 @@ def test_records_are_held_back_by_a_cut_only_while_it_is_there():
 
 @pytest.mark.slow
 def test_a_partition_waits_behind_a_stuck_write_only_if_both_have_one_leader():
-    _, result = script(f"use production\nset {BROKER}\nkill n4\nwait 6s")
+    _, result = lean_script(f"use production\nset {BROKER}\nkill n4\nwait 6s")
     diagnosis = diagnosis_at(result, 2 * SECOND)
     leaders = {diagnosis.contacts[shard] for shard in diagnosis.down_for_writes}
     sharing = {shard for shard, leader in diagnosis.contacts.items() if leader in leaders}
@@ -132,7 +132,7 @@ def test_a_partition_waits_behind_a_stuck_write_only_if_both_have_one_leader():
 
 @pytest.mark.slow
 def test_after_a_hand_over_only_the_old_leaders_partitions_wait_for_metadata():
-    _, result = script("at 1s shut down n1\nwait 3s", BROKER, "broker.client.request_timeout=2s")
+    _, result = lean_script("at 1s shut down n1\nwait 3s", BROKER, "broker.client.request_timeout=2s")
     before = diagnosis_at(result, SECOND - 1)
     assert {before.contacts[shard] for shard in reasons(result)[Reason.LEADER_UNKNOWN].shards} == {"n1"}
 

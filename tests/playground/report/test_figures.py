@@ -5,7 +5,7 @@ import random
 import re
 
 import pytest
-from helpers.measured import report, script, toml, toml_scenario
+from helpers.measured import lean_script, report, script, toml, toml_scenario
 from helpers.scripted import unexplained
 from helpers.tiers import cases
 
@@ -123,7 +123,7 @@ def test_a_sloppy_quorums_stale_reads_are_a_finding_in_a_script():
     _, result = script(SPLIT)
     assert (result.outcome, result.excused) == ("pass", ["fresh-reads"])
     assert result.overview.figures["ring"].stale_reads > 0
-    _, strict = script(SPLIT, result.by_design[0].prevention)
+    _, strict = lean_script(SPLIT, result.by_design[0].prevention)
     assert (strict.outcome, strict.by_design, strict.overview.figures["ring"].stale_reads) == ("pass", (), 0)
 
 
@@ -149,7 +149,10 @@ def test_the_settle_phases_own_stale_read_fails_nothing():
 
 @pytest.mark.slow
 def test_records_sent_with_acks_0_are_not_declared_safe():
-    assert script(SPLIT, "broker.client.acks=0")[1].overview.figures["broker"].lost_writes is None
+    assert (
+        lean_script(SPLIT, 'services=["broker"]', "broker.client.acks=0")[1].overview.figures["broker"].lost_writes
+        is None
+    )
 
 
 # ---------------------------------------------------------------- conditions
@@ -169,7 +172,7 @@ def test_conditions_give_the_figures_of_the_table():
 
 @pytest.mark.slow
 def test_a_loss_that_shows_only_after_the_final_healing_fails_the_last_expectation():
-    run, result = script("wait 1s\npower-loss n1 n2 n3 n4 n5\nwait 200ms\nexpect lost-writes() == 0")
+    run, result = lean_script("wait 1s\npower-loss n1 n2 n3 n4 n5\nwait 200ms\nexpect lost-writes() == 0")
     lost = result.overview.figures["broker"].lost_writes
     assert result.outcome == "fail"
     assert f"after all faults were cleared, lost-writes() is {lost}" in report(result)
@@ -198,7 +201,8 @@ def test_a_fault_lasts_until_all_of_it_is_repaired(commands, spans):
     cases(slow=[SPLIT, "wait 1ms", f"use dashboard\n{SPLIT}", ALL_DEAD, "every 100ms for 2s restart random"]),
 )
 def test_a_report_fits_80_columns_and_has_a_form_in_ascii(text):
-    lines = [line for line in report(script(text)[1]).splitlines() if "playground " not in line]
+    play = script if text == SPLIT else lean_script  # Other tests have played that one.
+    lines = [line for line in report(play(text)[1]).splitlines() if "playground " not in line]
     assert max(map(len, lines)) <= 80
     assert all(sign.isascii() or sign in IN_ASCII for sign in "".join(lines))
 

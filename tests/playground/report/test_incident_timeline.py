@@ -5,7 +5,16 @@ import re
 
 import pytest
 from helpers.drawn_scripts import drawn_script, with_idle_fault
-from helpers.measured import MS, SECOND, figures_between, flowing, report, scenario_of, script
+from helpers.measured import (
+    MS,
+    SECOND,
+    figures_between,
+    flowing,
+    lean_scenario,
+    lean_script,
+    report,
+    unhealed,
+)
 from helpers.tiers import cases
 from helpers.true_reports import served_while_down, untold_outages, watch_for_stale_diagnoses, wrongly_blamed
 from msgspec.structs import replace
@@ -35,7 +44,7 @@ pytestmark = pytest.mark.slow
 RAFT = 'services=["raft"]'
 BROKER = 'services=["broker"]'
 TWO_FAULTS = "wait 1s\nkill leader\nwait 2s\npartition n1 n2 | n3 n4 n5\nwait 2s\n"
-SEEDS = cases(slow=[1, 2, 3, 7], long=range(8, 40))
+SEEDS = cases(slow=[3, 7], long=[1, 2, *range(8, 40)])
 
 
 def drawn(seed):
@@ -51,7 +60,7 @@ def entries(result):
 
 @pytest.mark.parametrize("seed", SEEDS)
 def test_every_outage_is_told_and_nothing_is_served_during_one(seed):
-    _, result = script(drawn(seed), seed=seed)
+    _, result = lean_script(drawn(seed), seed=seed)
     assert list(untold_outages(result)) == []
     assert list(served_while_down(result)) == []
     assert max(len(line) for line in report(result).splitlines() if "playground " not in line) <= 80
@@ -59,16 +68,16 @@ def test_every_outage_is_told_and_nothing_is_served_during_one(seed):
 
 @pytest.mark.parametrize("seed", SEEDS)
 def test_a_fault_that_touches_no_packet_changes_no_figure_and_no_kept_diagnosis_is_stale(seed):
-    run = Run(scenario_of(with_idle_fault(drawn(seed), seed)), seed)
+    run = Run(lean_scenario(with_idle_fault(drawn(seed), seed)), seed)
     stale = []
     watch_for_stale_diagnoses(run, stale)
-    assert run.play().result().figures == script(drawn(seed), seed=seed)[1].figures
+    assert run.play().result().figures == lean_script(drawn(seed), seed=seed)[1].figures
     assert stale == []
 
 
 @pytest.mark.parametrize("seed", SEEDS)
 def test_without_the_faults_that_a_cause_names_half_of_its_outage_goes(seed):
-    assert list(wrongly_blamed(script(drawn(seed), seed=seed)[0])) == []
+    assert list(wrongly_blamed(lean_script(drawn(seed), seed=seed)[0])) == []
 
 
 # ---------------------------------------------------------------- those properties catch planted bugs
@@ -76,17 +85,17 @@ def test_without_the_faults_that_a_cause_names_half_of_its_outage_goes(seed):
 
 def test_an_outage_without_a_row_is_caught(monkeypatch):
     monkeypatch.setattr(outage_table, "is_listed", lambda *_: False)
-    assert {name for name, _ in untold_outages(script(TWO_FAULTS)[1])} == {"raft", "broker"}
+    assert {name for name, _ in untold_outages(lean_script(TWO_FAULTS)[1])} == {"raft", "broker"}
 
 
 def test_an_outage_that_no_success_ends_is_caught(monkeypatch):
     monkeypatch.setattr(ShardOutages, "serve", lambda *_: None)
-    assert list(served_while_down(Run(scenario_of("kill n1\nwait 2s", BROKER)).play().result()))
+    assert list(served_while_down(Run(lean_scenario("kill n1\nwait 2s", BROKER)).play().result()))
 
 
 def test_a_diagnosis_that_outlives_an_election_is_caught(monkeypatch):
     monkeypatch.setattr(RaftState, "inputs", lambda machine: None)
-    run = Run(scenario_of("kill leader\nwait 1s", RAFT))
+    run = Run(lean_scenario("kill leader\nwait 1s", RAFT))
     stale = []
     watch_for_stale_diagnoses(run, stale)
     run.play()
@@ -97,7 +106,7 @@ def test_a_cause_that_names_a_bystander_is_caught(monkeypatch):
     true = ElectionState.why_down
     bystander = Cause(Reason.NO_MAJORITY, (Missing("n5", "slow"),))
     monkeypatch.setattr(ElectionState, "why_down", lambda *given: dict.fromkeys(true(*given), bystander))
-    assert list(wrongly_blamed(Run(scenario_of("slow-node n5 1ms\nkill n1 n2 n3\nwait 1s", RAFT)).play()))
+    assert list(wrongly_blamed(Run(lean_scenario("slow-node n5 1ms\nkill n1 n2 n3\nwait 1s", RAFT)).play()))
 
 
 # ---------------------------------------------------------------- measuring
@@ -106,7 +115,7 @@ def test_a_cause_that_names_a_bystander_is_caught(monkeypatch):
 @pytest.mark.parametrize("idle", ["", "lose n4 -> n5 0.1%\n"])
 @pytest.mark.parametrize("length", [300, 700])
 def test_requests_that_are_all_lost_make_an_outage_whatever_else_is_configured(idle, length):
-    _, result = script(f"wait 1s\n{idle}lose * -- * 100% of ClientRequest for {length}ms\nwait 2s", RAFT)
+    _, result = lean_script(f"wait 1s\n{idle}lose * -- * 100% of ClientRequest for {length}ms\nwait 2s", RAFT)
     outage = result.figures["raft"].outage
     assert outage.length == pytest.approx(length * MS, abs=100 * MS)
     assert "ClientRequest" in outage.cause
@@ -114,7 +123,7 @@ def test_requests_that_are_all_lost_make_an_outage_whatever_else_is_configured(i
 
 
 def test_the_extent_counts_only_the_partitions_that_were_down_at_once():
-    run, result = script("wait 1s\npause n5\nwait 2s\nkill n4\nwait 2s", BROKER)
+    run, result = lean_script("wait 1s\npause n5\nwait 2s\nkill n4\nwait 2s", BROKER)
     meter = run.services["broker"].meter
     extent = meter.cost(meter.mark(0), result.overview.until).extent
     intervals = json.loads(as_json(result, 1.0))["intervals"]["broker"]["outages"]
@@ -124,12 +133,12 @@ def test_the_extent_counts_only_the_partitions_that_were_down_at_once():
 
 
 def test_the_wait_of_a_client_that_is_cut_off_does_not_begin_an_outage_of_the_service():
-    _, result = script("at 1s cut app1 -- *\nat 2s kill n1 n2\nwait 1s", BROKER)
+    _, result = lean_script("at 1s cut app1 -- *\nat 2s kill n1 n2\nwait 1s", BROKER)
     assert min(each.since for each in result.overview.experiences["broker"].outages) > 1_900 * MS
 
 
 def test_the_windows_of_a_run_add_up_to_its_figures():
-    _, result = script(TWO_FAULTS)
+    _, result = lean_script(TWO_FAULTS)
     for name, experience in result.overview.experiences.items():
         windows = [figures_between(experience, at * SECOND, (at + 2) * SECOND) for at in (0, 2, 4)]
         for figure in ("requests", "served", "slow", "failed", "waiting", "total_outage"):
@@ -140,25 +149,25 @@ def test_the_windows_of_a_run_add_up_to_its_figures():
 
 
 def test_a_fault_is_a_cause_only_while_it_lasts():
-    _, result = script("at 1s deafen n2 for 500ms\nwait 3s", BROKER, seed=92)
+    _, result = lean_script("at 1s deafen n2 for 500ms\nwait 3s", BROKER, seed=92)
     phases = [phase for period in result.figures["broker"].periods for phase in period.phases]
     assert max(phase.until for phase in phases if Missing("n2", "cut off") in phase.cause.missing) == 1_500 * MS
     assert result.figures["broker"].outage.until > 1_500 * MS
 
 
 def test_a_partition_with_one_replica_lacks_that_replica_even_if_no_controller_works():
-    _, result = script("kill n2\nwait 2s", BROKER, "nodes=2", "default.replication.factor=1")
+    _, result = lean_script("kill n2\nwait 2s", BROKER, "nodes=2", "default.replication.factor=1")
     assert result.figures["broker"].outage.cause.startswith("n2 is down, so no replica is available")
 
 
 def test_a_cause_names_the_servers_to_which_the_clients_have_yet_to_reconnect():
     steps = "use production\nwait 1s\nkill n3 for 12s\nwait 3s\npower-loss n1 for 7s\nwait 3s\npause n2 for 7s"
-    _, result = script(steps, 'services=["ring"]', "nodes=3", "workload.rate=4")
+    _, result = unhealed(steps, 'services=["ring"]', "nodes=3", "workload.rate=4")
     assert result.figures["ring"].outage.cause == "n1 and n3 are not yet reconnected to the clients, and n2 is paused"
 
 
 def test_slow_requests_are_explained_by_the_fault_on_their_path_and_not_by_a_later_one():
-    _, result = script("lose app1 -- * 30%\nwait 1s\nmute follower\nwait 1s", RAFT)
+    _, result = lean_script("lose app1 -- * 30%\nwait 1s\nmute follower\nwait 1s", RAFT)
     loss, mute = entries(result)
     (_, cause), *_ = loss.lines
     assert re.search("from app1 are slow: .*30% packet loss on app1's links", cause)
@@ -170,7 +179,7 @@ def test_slow_requests_are_explained_by_the_fault_on_their_path_and_not_by_a_lat
 
 
 def test_each_fault_is_told_in_order_with_what_each_system_did():
-    _, result = script(TWO_FAULTS)
+    _, result = lean_script(TWO_FAULTS)
     kill, partition = entries(result)
     assert (kill.time, partition.time) == ("1.0 s", "3.0 s")
     assert partition.heading.startswith("partition n1 n2 | n3 n4 n5 (")
@@ -183,21 +192,21 @@ def test_each_fault_is_told_in_order_with_what_each_system_did():
 
 
 def test_a_short_outage_of_reads_is_not_told_as_part_of_a_long_one_of_writes():
-    _, result = script("disk n1 n2 n3 full\nwait 2s\nisolate app1 app2 for 500ms\nwait 1s", RAFT)
+    _, result = lean_script("disk n1 n2 n3 full\nwait 2s\nisolate app1 app2 for 500ms\nwait 1s", RAFT)
     sentences = [sentence for _, sentence in entries(result)[1].lines]
     assert any(sentence.startswith("Reads are ") for sentence in sentences)
     assert not any(sentence.startswith("Still down") for sentence in sentences)
 
 
 def test_a_cause_that_came_later_than_the_stoppage_has_its_own_time():
-    _, result = script("at 1s kill n1 n2 n3\nat 3s kill n4\nwait 1s", RAFT)
+    _, result = lean_script("at 1s kill n1 n2 n3\nat 3s kill n4\nwait 1s", RAFT)
     (writes,) = result.figures["raft"].stayed_down
     assert (writes.since, writes.cause_since) == (SECOND, 3 * SECOND)
     assert "from 1.0 s to the end of the run. From 3.0 s, " in format_unavailability(writes, result.figures["raft"])
 
 
 def test_a_cause_that_came_later_than_the_outage_has_its_own_time():
-    _, result = script("at 1s kill n1 n2 n3\nwait 2s", RAFT)
+    _, result = lean_script("at 1s kill n1 n2 n3\nwait 2s", RAFT)
     (period,) = result.figures["raft"].periods
     begun_before = replace(period, since=SECOND // 2)
     assert "from 0.5 s to the end of the run. From 1.0 s, " in of_period(begun_before, "")
@@ -210,12 +219,12 @@ def test_a_client_that_misses_the_last_server_is_said_to_be_cut_off_from_that_on
 
 
 def test_blame_is_offered_only_if_faults_overlap():
-    assert "playground blame" in report(script(TWO_FAULTS)[1])
-    assert "playground blame" not in report(script("kill n1 for 1s\nkill leader\nwait 1s", RAFT)[1])
+    assert "playground blame" in report(lean_script(TWO_FAULTS)[1])
+    assert "playground blame" not in report(lean_script("kill n1 for 1s\nkill leader\nwait 1s", RAFT)[1])
 
 
 def test_failed_requests_stand_with_their_outage_and_a_harmless_fault_takes_one_line():
-    _, result = script("at 1s kill n1 n2 n3 for 3s\nat 1.5s skew n5 +1ms\nwait 1s", RAFT)
+    _, result = lean_script("at 1s kill n1 n2 n3 for 3s\nat 1.5s skew n5 +1ms\nwait 1s", RAFT)
     kill, skew, end = entries(result)
     figures = result.figures["raft"]
     assert any(re.match(f"{figures.failed} requests .* fail.*no answer", sentence) for _, sentence in kill.lines)
@@ -225,7 +234,7 @@ def test_failed_requests_stand_with_their_outage_and_a_harmless_fault_takes_one_
 
 
 def test_the_end_of_a_kill_is_not_called_a_restart_while_another_fault_keeps_the_node_down():
-    _, result = script("at 1s kill n1 n2 n3 for 1s\nat 1.5s power-loss n1 n2 n3 for 1500ms\nwait 1s", RAFT)
+    _, result = lean_script("at 1s kill n1 n2 n3 for 1s\nat 1.5s power-loss n1 n2 n3 for 1500ms\nwait 1s", RAFT)
     assert [
         entry.time
         for entry in results_of(result.overview, result, verbose=True).timeline.entries
@@ -234,14 +243,14 @@ def test_the_end_of_a_kill_is_not_called_a_restart_while_another_fault_keeps_the
 
 
 def test_without_pre_vote_the_outage_stands_under_the_return_of_a_follower():
-    _, result = script("wait 1s\nisolate follower for 1s\nwait 1s", RAFT, "raft.pre_vote=false")
+    _, result = lean_script("wait 1s\nisolate follower for 1s\nwait 1s", RAFT, "raft.pre_vote=false")
     cut, end = entries(result)
     assert (cut.outcome, end.time) == ("requests are served normally", "2.0 s")
     assert dict(end.lines)["raft"].startswith("Unavailable ")
 
 
 def test_all_lost_writes_stand_under_the_step_in_which_they_were_acknowledged():
-    _, result = script("at 1s isolate n1 n2 for 1.5s\nat 3.5s skew n3 +1ms\nwait 1s", BROKER, "acks=1")
+    _, result = lean_script("at 1s isolate n1 n2 for 1.5s\nat 3.5s skew n3 +1ms\nwait 1s", BROKER, "acks=1")
     lost = result.figures["broker"].lost_writes
     told = [
         (it.time, text)
@@ -254,31 +263,31 @@ def test_all_lost_writes_stand_under_the_step_in_which_they_were_acknowledged():
 
 
 def test_a_change_of_a_group_is_a_step_that_blame_can_leave_out():
-    run, result = script("wait 1s\nadd consumer\nwait 1s\nremove consumer c1\nwait 200ms", BROKER)
+    run, result = lean_script("wait 1s\nadd consumer\nwait 1s\nremove consumer c1\nwait 200ms", BROKER)
     assert [entry.heading for entry in entries(result)] == ["add consumer c3", "remove consumer c1"]
     added, removed = run.fault_spans()
     assert Rerun.of(run, [added]).play()[0].fault_spans() == (replace(removed, place=0),)
 
 
 def test_the_headline_has_unread_records_and_the_extent_of_an_outage():
-    assert "Consumer lag" in headline(script("wait 1s\npause c1 c2 for 2s\nwait 3s", BROKER)[1])
-    assert " of the broker's 6 partitions" in headline(script("wait 1s\nkill n1\nwait 2s", BROKER)[1])
+    assert "Consumer lag" in headline(lean_script("wait 1s\npause c1 c2 for 2s\nwait 3s", BROKER)[1])
+    assert " of the broker's 6 partitions" in headline(lean_script("wait 1s\nkill n1\nwait 2s", BROKER)[1])
 
 
 def test_one_wiped_disk_loses_nothing():
-    _, result = script("wait 1s\nkill n2\ndisk n2 wipe\nrestart n2\nwait 500ms", RAFT)
+    _, result = lean_script("wait 1s\nkill n2\ndisk n2 wipe\nrestart n2\nwait 500ms", RAFT)
     assert result.excused
     assert "No write was lost." in headline(result)
     assert "violation" not in headline(result)
 
 
 def test_harm_that_two_weaknesses_explain_is_counted_once():
-    _, result = script(TWO_FAULTS)
+    _, result = lean_script(TWO_FAULTS)
     assert headline(replace(result, by_design=result.by_design * 2)) == headline(result)
 
 
 def test_the_paragraph_on_an_overloaded_service_starts_with_the_overload():
-    _, result = script(TWO_FAULTS)
+    _, result = lean_script(TWO_FAULTS)
     figures = result.figures | {
         "ring": replace(result.figures["ring"], overloads=(Overload(0, SECOND, ("n1",)),), failed=7)
     }
@@ -287,12 +296,12 @@ def test_the_paragraph_on_an_overloaded_service_starts_with_the_overload():
 
 
 def test_lost_data_comes_first():
-    _, result = script("kill all\ndisk all wipe\nrestart all\nwait 1s")
+    _, result = lean_script("kill all\ndisk all wipe\nrestart all\nwait 1s")
     assert headline(result).startswith(f"Data was lost: {result.figures['ring'].lost_writes} acknowledged writes")
 
 
 def test_of_many_faults_the_worst_are_told_and_the_others_counted():
-    _, result = script("skew n1 +1ms\nwait 200ms\n" * 11 + "kill leader\nwait 1s", RAFT)
+    _, result = lean_script("skew n1 +1ms\nwait 200ms\n" * 11 + "kill leader\nwait 1s", RAFT)
     assert len(entries(result)) == 5
     assert entries(result)[-1].heading.startswith("kill ")
     assert "the other 7 faults" in flowing(result)
@@ -300,26 +309,26 @@ def test_of_many_faults_the_worst_are_told_and_the_others_counted():
 
 
 def test_a_node_that_fails_to_start_three_times_is_one_node():
-    _, result = script("disk n2 unreadable\n" + "restart n2\nwait 200ms\n" * 3, RAFT)
+    _, result = lean_script("disk n2 unreadable\n" + "restart n2\nwait 200ms\n" * 3, RAFT)
     assert "n2 crashed on its own, 3 times in total" in report(result, verbose=True)
 
 
 def test_the_page_has_the_same_outages():
-    run, result = script(TWO_FAULTS)
+    run, result = lean_script(TWO_FAULTS)
     html = chapter(run, result).html
     places = [html.index(row.cause) for row in report_of(result).results.outages.rows if row.service == "raft"]
     assert html.index("still unavailable") < places[0] < places[1] < html.index("latency normal again")
 
 
 def test_a_partition_is_not_in_force_under_the_one_that_has_replaced_it():
-    run, _ = script("at 1s partition n1 | rest for 500ms\nat 1400ms partition n2 | rest for 400ms\nwait 1s", RAFT)
+    run, _ = lean_script("at 1s partition n1 | rest for 500ms\nat 1400ms partition n2 | rest for 400ms\nwait 1s", RAFT)
     first, second = run.fault_spans()
     assert first.until == second.since
 
 
 def test_an_outage_does_not_follow_the_end_of_a_fault_that_has_the_name_of_its_node_as_a_word():
     steps = "at 600ms transfer full\nat 1s disk n2 full for 500ms\nat 1620ms kill full\nwait 1s"
-    _, result = script(f'set {RAFT}\nset nodes=["n1","n2","full"]\n{steps}')
+    _, result = lean_script(f'set {RAFT}\nset nodes=["n1","n2","full"]\n{steps}')
     *_, end, kill = steps_of(result.overview)
     assert (end.is_repair, end.reactions["raft"].figures.periods) == (True, ())
     assert kill.reactions["raft"].figures.periods

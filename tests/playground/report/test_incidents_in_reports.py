@@ -1,7 +1,7 @@
 """The headline, the tables and the summary state what the record of incidents has."""
 
 import pytest
-from helpers.measured import MS, SECOND, flowing, script
+from helpers.measured import MS, SECOND, flowing, lean_script, script
 from msgspec.structs import replace
 
 from playground.record.figures import Period
@@ -31,7 +31,7 @@ def summary_value(results, label, service):
 @pytest.mark.parametrize("before", ["", "produce clicks k v\n"])
 def test_the_downtime_of_a_topic_without_traffic_is_an_outage(before):
     """With two replicas and a minimum ISR of two, a partition takes no writes for as long as a replica is down."""
-    _, result = script(IDLE_TOPIC.format(before) + "expect outage(broker) < 3s", BROKER, "nodes=3")
+    _, result = lean_script(IDLE_TOPIC.format(before) + "expect outage(broker) < 3s", BROKER, "nodes=3")
     assert result.outcome == "fail"
     assert result.figures["broker"].longest_outage == pytest.approx(5 * SECOND, abs=500 * MS)
     assert "in clicks" in report_of(result).headline[0]
@@ -39,7 +39,7 @@ def test_the_downtime_of_a_topic_without_traffic_is_an_outage(before):
 
 @pytest.mark.slow
 def test_a_rarely_used_partition_of_the_workload_is_not_an_idle_topic():
-    _, result = script("wait 1s\nkill n3 for 2s\nwait 1s", BROKER, "workload.rate=1")
+    _, result = lean_script("wait 1s\nkill n3 for 2s\nwait 1s", BROKER, "workload.rate=1")
     log = result.overview.experiences["broker"].log
     assert log.counted == log.outages
 
@@ -63,14 +63,14 @@ def test_partitions_that_were_down_for_different_times_get_a_range():
 
 @pytest.mark.slow
 def test_partitions_that_fail_at_different_times_are_no_outage_of_the_whole_broker():
-    _, result = script("at 2s pause n3 for 500ms\nat 2300ms isolate n2 for 1500ms\nwait 2s", BROKER, "nodes=5")
+    _, result = lean_script("at 2s pause n3 for 500ms\nat 2300ms isolate n2 for 1500ms\nwait 2s", BROKER, "nodes=5")
     assert not result.overview.experiences["broker"].log.wholly_down(3 * SECOND, 4 * SECOND)
     assert not headline(result).startswith("The broker was unavailable")
 
 
 @pytest.mark.slow
 def test_the_failure_rate_covers_only_the_time_of_the_failures():
-    _, result = script("wait 1s\nkill n1 n2 n3 for 4s\nwait 6s", RAFT)
+    _, result = lean_script("wait 1s\nkill n1 n2 n3 for 4s\nwait 6s", RAFT)
     requests = result.overview.experiences["raft"].requests
     failed = [request.began for request in requests if not request.is_served]
     sent = [request for request in requests if min(failed) <= request.began <= max(failed)]
@@ -90,7 +90,7 @@ def test_events_are_listed_in_order_of_their_own_times():
 
 @pytest.mark.slow
 def test_an_error_is_quoted_in_full():
-    _, result = script("wait 1s\nkill n1 n3\nwait 4s", BROKER)
+    _, result = lean_script("wait 1s\nkill n1 n3\nwait 4s", BROKER)
     assert result.figures["broker"].error in flowing(result)
 
 
@@ -121,7 +121,7 @@ def test_a_recovery_needs_normal_requests_after_it_however_long_the_run_goes_on(
 
 @pytest.mark.slow
 def test_one_request_that_is_slow_by_chance_does_not_postpone_the_recovery():
-    _, result = script("wait 1s\nkill leader\nwait 5s", RAFT)
+    _, result = lean_script("wait 1s\nkill leader\nwait 5s", RAFT)
     expected = report_of(result).results.recoveries["raft"]
     experience = result.overview.experiences["raft"]
     *earlier, late = experience.requests[:-20]

@@ -3,7 +3,7 @@
 import re
 
 import pytest
-from helpers.measured import report, script
+from helpers.measured import lean_script, report, script
 
 from playground.experiments.compare.comparison_table import ComparisonTable
 from playground.experiments.compare.differences import SHOWN
@@ -29,7 +29,7 @@ def compared(text, service, *settings):
 
 @pytest.mark.slow
 def test_a_join_has_a_sentence_for_each_system_and_one_number_for_its_copies():
-    run, result = script("add node")
+    run, result = lean_script("add node")
     (entry,) = results_of(result.overview, result).timeline.entries
     said = {}
     for service, sentence in entry.lines_with_services():
@@ -52,7 +52,7 @@ def test_a_run_in_which_nothing_changes_hands_says_nothing_of_it():
 
 @pytest.mark.slow
 def test_replicas_that_stay_missing_stand_under_the_kill_that_they_are_missing_for():
-    _, result = script("at 1s kill n1 for 1s\nat 1500ms kill n4\nwait 3s", BROKER)
+    _, result = lean_script("at 1s kill n1 for 1s\nat 1500ms kill n4\nwait 3s", BROKER)
     assert ["replica on n4" in each for each in steps_in(result)[:2]] == [False, True]
     assert "0 under-replicated" not in report(result, verbose=True)
 
@@ -66,13 +66,13 @@ def test_a_lock_moves_when_its_holders_session_expires():
 
 @pytest.mark.slow
 def test_a_consumer_without_a_partition_is_called_idle():
-    _, result = script("add consumer\nwait 2s", BROKER, "partitions=2")
+    _, result = lean_script("add consumer\nwait 2s", BROKER, "partitions=2")
     assert "c3 is idle, with 3 consumers for 2 partitions" in steps_in(result)[-1]
 
 
 @pytest.mark.slow
 def test_a_table_of_many_nodes_has_the_extremes():
-    _, result = script("add node", RING, "nodes=19")
+    _, result = lean_script("add node", RING, "nodes=19")
     counts = result.figures["ring"].spread.counts
     _, (_, nodes, fewest, most, _) = fitting_rows(developments(result.figures), "", width=78)
     assert nodes == "19→20"
@@ -117,7 +117,7 @@ def test_the_broker_has_holdings_to_show():
     [("add consumer", "of 6 partitions are reassigned"), ("pause c1", "3 of 6"), ("kill n2", "leads")],
 )
 def test_a_move_stands_under_its_own_step_although_an_unrelated_fault_comes_first(action, words):
-    _, result = script(f"at 1s {action}\nat 1500ms skew n5 +1ms\nwait 3s", BROKER)
+    _, result = lean_script(f"at 1s {action}\nat 1500ms skew n5 +1ms\nwait 3s", BROKER)
     own, unrelated = steps_in(result)
     assert (words in own, unrelated) == (True, "")
     assert "leaves" not in own
@@ -138,5 +138,5 @@ def test_a_new_topic_takes_no_replica_over_from_its_deleted_namesake():
 @pytest.mark.slow
 def test_a_move_does_not_stand_under_a_fault_that_has_the_name_of_its_node_as_a_word():
     cluster = f'set {RING}\nset nodes=["n1","n2","n3","n4","slow"]'
-    _, result = script(f"{cluster}\nat 500ms kill slow\nat 1500ms disk n2 slow 2ms\nwait 5s")
+    _, result = lean_script(f"{cluster}\nat 500ms kill slow\nat 1500ms disk n2 slow 2ms\nwait 5s")
     assert ["move from slow" in each for each in steps_in(result)[-2:]] == [True, False]

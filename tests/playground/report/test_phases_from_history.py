@@ -14,15 +14,17 @@ from playground.report.client_recovery import RecoveryState
 from playground.report.report import report_of
 from playground.runner.run import Run
 from tests.helpers.drawn_scripts import drawn_script
-from tests.helpers.measured import MS, SECOND, scenario_of
+from tests.helpers.measured import MS, SECOND, lean_scenario
 from tests.helpers.tiers import cases
 
 SHORT_QUEUES = (72, True)
 """A script whose bandwidth limit delays requests between two samples of the links."""
+QUICK_SCRIPTS = [(1, False), (4, True)]
+SLOW_SCRIPTS = [(3, False), (5, True), (9, True), (13, True), SHORT_QUEUES]
 SCRIPTS = cases(
-    quick=[(1, False), (4, True)],
-    slow=[*((seed, False) for seed in range(2, 6)), *((seed, True) for seed in range(5, 17)), SHORT_QUEUES],
-    long=[script for script in product(range(17, 80), (False, True)) if script != SHORT_QUEUES],
+    quick=QUICK_SCRIPTS,
+    slow=SLOW_SCRIPTS,
+    long=[script for script in product(range(2, 80), (False, True)) if script not in (*QUICK_SCRIPTS, *SLOW_SCRIPTS)],
 )
 CONSUMER_OPERATIONS = ("poll", "commit")
 
@@ -46,7 +48,7 @@ class Played(NamedTuple):
 @cache
 def played(seed, is_production):
     terms = set()
-    run = Run(scenario_of(drawn_script(seed, is_production)))
+    run = Run(lean_scenario(drawn_script(seed, is_production)))
     world = run.session.world
 
     def note_raft_leader(seen):

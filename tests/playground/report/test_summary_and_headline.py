@@ -9,7 +9,7 @@ from playground.record.words.outages import instant
 from playground.report.json_report import as_json
 from playground.report.report import report_of
 from playground.systems.raft.system import RaftInspection
-from tests.helpers.measured import MS, SECOND, flowing, report, script
+from tests.helpers.measured import MS, SECOND, flowing, lean_script, report, script
 
 RAFT = 'set services=["raft"]\n'
 RING = 'set services=["ring"]\n'
@@ -219,7 +219,7 @@ def test_a_long_run_folds_phases_without_losing_requests():
     ids=["rolling restart", "regions", "thirty faults"],
 )
 def test_a_report_fits_80_columns_and_two_screens_and_a_half(text):
-    lines = report(script(text)[1]).splitlines()
+    lines = report(lean_script(text)[1]).splitlines()
     assert [line for line in lines if len(line) > 80 and "playground " not in line] == []
     assert len(lines) <= 150
 

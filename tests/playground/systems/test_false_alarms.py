@@ -14,6 +14,7 @@ from helpers.tiers import cases
 from algorithms.machine import Rule
 from nodes.observation import Watch
 from playground.cluster.session import Session
+from playground.experiments.sweeps.unmeasured import without_unused_meters
 from playground.model.spec import Spec, service_of
 from playground.runner.evidence import run_scenario as run
 from playground.scripts.files.scenario import load
@@ -239,7 +240,7 @@ WITHOUT_EXEMPTION = {
 
 
 def objections(name, seed):
-    checks = run(load(str(FOLDER / f"{name}.toml")), seed).checks
+    checks = run(without_unused_meters(load(str(FOLDER / f"{name}.toml"))), seed).checks
     return {check.name: check.detail for check in checks if check.verdict != "pass"}
 
 

@@ -156,7 +156,7 @@ def unfinished_reassignments(run):
     return [move for move in moves if partitions[move.partition].replicas != names_in(move.replicas)]
 
 
-@pytest.mark.parametrize("seed", cases(slow=[1, 2], long=range(3, 40)))
+@pytest.mark.parametrize("seed", cases(slow=[2], long=[1, *range(3, 40)]))
 @pytest.mark.parametrize("head", [CASSANDRA, KAFKA], ids=["cassandra", "kafka"])
 def test_random_faults_during_joins_and_removals_raise_no_false_alarm(head, seed):
     run = played(drawn_changes(head, seed))

@@ -8,6 +8,7 @@ from random import Random
 
 import msgspec.inspect as schema
 import pytest
+from msgspec.structs import replace
 
 import algorithms
 from algorithms.ballots import Ballot
@@ -23,6 +24,7 @@ from algorithms.replicated.messages import NoOp
 from algorithms.ring import messages as ring
 from algorithms.synod import messages as synod
 from nodes.observation import Turn
+from playground.experiments.sweeps.unmeasured import without_unused_meters
 from playground.model.catalogue import BUILT_IN, HOSTS
 from playground.runner.run import Run
 from playground.scripts.files.scenario import load
@@ -131,7 +133,7 @@ def test_in_a_run_all_messages_have_a_phrase_and_requests_are_answered(name):
     system = system_of(kind)
     speech = system.speech
     turns = Turns()
-    Run.of(scenario, observers=[turns]).play()
+    Run.of(replace(without_unused_meters(scenario), is_lean=True), observers=[turns]).play()
     waiting = {}
     asked, answered = set(), set()
     for turn in turns:

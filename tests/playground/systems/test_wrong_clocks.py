@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import pytest
 from helpers.tiers import cases
+from msgspec.structs import replace
 
 from playground.runner.evidence import run_scenario as run
 from playground.scripts.files.scenario import read_scenario
@@ -51,5 +52,6 @@ skew c3 864000s --monotonic
     cases(slow=[(FAR, "skew n1 0s\nskew n3 -864000s --monotonic\nskew c3 0s"), (FAR, ""), ("", FAR)]),
 )
 def test_no_system_minds_what_the_clocks_show(early: str, late: str) -> None:
-    result = run(read_scenario(WORK.format(early=early, late=late) + WORKLOADS, "clocks", "clocks.toml"))
+    scenario = read_scenario(WORK.format(early=early, late=late) + WORKLOADS, "clocks", "clocks.toml")
+    result = run(replace(scenario, is_measured=bool(early and late)))  # That case has every kind of wrong clock.
     assert [(each.name, each.detail) for each in result.checks if each.verdict != "pass"] == []

@@ -1,7 +1,7 @@
 """A cause names only what the affected requests needed, and a membership change can be one."""
 
 import pytest
-from helpers.measured import SECOND, script
+from helpers.measured import SECOND, unhealed
 
 from playground.health.causes import DEGRADED, NEW_REPLICA, REMOVED, Cause, Missing, Reason, common_cause
 from playground.health.servers import CUT_OFF
@@ -12,7 +12,7 @@ slow = pytest.mark.slow
 
 
 def run_of(text):
-    return script(text.replace("; ", "\n"), seed=None)
+    return unhealed(text.replace("; ", "\n"), seed=None)
 
 
 def incidents(text):

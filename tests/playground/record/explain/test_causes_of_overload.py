@@ -3,7 +3,7 @@
 from functools import cache
 
 import pytest
-from helpers.measured import figures_after, flowing, scenario_of, script
+from helpers.measured import figures_after, flowing, lean_script, scenario_of
 
 from playground.health.causes import Reason
 from playground.record.words.outages import of_period
@@ -24,7 +24,7 @@ wait 2s
 
 
 def one_key():
-    _, result = script(ONE_KEY)
+    _, result = lean_script(ONE_KEY)
     return result
 
 

@@ -2,7 +2,7 @@
 
 import pytest
 from helpers.blame import MUCH_SMALLER, random_script, random_weak_script, surviving_harm
-from helpers.measured import flowing, scenario_of, script
+from helpers.measured import flowing, lean_scenario, lean_script, script
 from helpers.tiers import cases
 from helpers.true_reports import wrongly_blamed
 from msgspec.structs import replace
@@ -36,7 +36,7 @@ def survivors(run):
 
 @pytest.mark.parametrize("seed", cases(slow=[45, 108], long=(*range(100, 108), *range(109, 160))))
 def test_without_the_blamed_faults_of_a_random_script_the_harm_is_much_smaller(seed):
-    assert survivors(Run(scenario_of(random_script(seed))).play()) == []
+    assert survivors(Run(lean_scenario(random_script(seed))).play()) == []
 
 
 @pytest.mark.parametrize("name", cases(slow=["raft-no-leader-stays"], long=SHIPPED))
@@ -47,7 +47,7 @@ def test_without_the_blamed_faults_of_a_scenario_the_harm_is_much_smaller(name):
 @pytest.mark.slow
 def test_a_lag_that_is_put_down_to_a_harmless_fault_is_noticed(monkeypatch):
     monkeypatch.setattr(lag_causes, "_as_cause", lambda _: Cause(Reason.STATED, (Missing("n5", CUT_OFF),)))
-    run = Run(scenario_of(f"set {BROKER}\nisolate n4\ncut n5 n2\nwait 3s\n")).play()
+    run = Run(lean_scenario(f"set {BROKER}\nisolate n4\ncut n5 n2\nwait 3s\n")).play()
     assert list(surviving_harm(run)) == [("broker", "unread_for")]
 
 
@@ -62,7 +62,7 @@ def useless_advice(scenario):
 
 @pytest.mark.parametrize("seed", cases(slow=[0], long=range(1, 30)))
 def test_with_the_advised_settings_the_harm_of_a_random_script_is_much_smaller(seed):
-    assert list(useless_advice(scenario_of(random_weak_script(seed)))) == []
+    assert list(useless_advice(lean_scenario(random_weak_script(seed)))) == []
 
 
 def scenarios_that_show_a_weakness():
@@ -81,26 +81,26 @@ def test_with_the_advised_settings_the_harm_of_a_scenario_is_much_smaller(name):
 
 @pytest.mark.parametrize("seed", cases(slow=[1], long=range(2, 6)))
 def test_a_slow_broker_is_named_by_its_queue(seed):
-    _, result = script("slow-node n4 50ms\nwait 4s", BROKER, seed=seed)
+    _, result = lean_script("slow-node n4 50ms\nwait 4s", BROKER, seed=seed)
     assert result.figures["broker"].hindrance.startswith("n4 is overloaded")
 
 
 @pytest.mark.slow
 def test_followers_that_are_out_of_sync_are_named_with_their_leader():
-    _, result = script("slow n4 -- * 300ms\nwait 3s", BROKER)
+    _, result = lean_script("slow n4 -- * 300ms\nwait 3s", BROKER)
     assert "are out of sync with n4, so fewer than 2 replicas are in sync" in flowing(result)
 
 
 @pytest.mark.slow
 def test_each_partition_has_its_own_cause():
-    _, result = script("set nodes=6\nset zones=3\nkill n4 n5 n6\nwait 2s", BROKER)
+    _, result = lean_script("set nodes=6\nset zones=3\nkill n4 n5 n6\nwait 2s", BROKER)
     lasting = {each.phases[-1].cause.reason: each.shards for each in result.figures["broker"].periods if each.lasts}
     assert lasting == {Reason.NO_REPLICA: ("orders/3",), Reason.TOO_FEW_IN_SYNC: ("orders/2", "orders/4")}
 
 
 @pytest.mark.slow
 def test_an_overload_that_outlasts_its_load_is_put_down_to_retries():
-    run = Run(scenario_of("load 3 for 1500ms\nwait 3s", RING, "nodes=3", "service_time=8ms", "workload.rate=10"))
+    run = Run(lean_scenario("load 3 for 1500ms\nwait 3s", RING, "nodes=3", "service_time=8ms", "workload.rate=10"))
     run.play_to(5_500_000)
     assert "overloaded, and retries sustain the overload" in run.figures()["ring"].outage.cause
 
@@ -108,7 +108,7 @@ def test_an_overload_that_outlasts_its_load_is_put_down_to_retries():
 @pytest.mark.slow
 def test_a_group_waits_for_a_dead_member_only_until_its_session_ends():
     settings = (BROKER, "nodes=3", "broker.client.session_timeout=2s", "broker.client.process_time=60ms")
-    _, result = script("kill c2\nwait 5s", *settings)
+    _, result = lean_script("kill c2\nwait 5s", *settings)
     waiting, busy = result.figures["broker"].groups["billing"].behind.phases
     assert waiting.cause.startswith("c2 is down, so the group is waiting for c2")
     assert 2_500_000 < waiting.until < 3_100_000  # The kill is at 1 s, and the last heartbeat a little before it.
@@ -136,16 +136,16 @@ def test_a_wrong_clock_is_known_from_the_stamps():
 @pytest.mark.slow
 def test_of_two_weaknesses_the_one_is_named_without_which_the_harm_is_gone():
     text = "wait 1s\nkill n1 n2 n3\nremove node n1 --force\nwait 1500ms"
-    _, result = script(text, RING)
+    _, result = lean_script(text, RING)
     (untested,) = result.by_design
     assert (len(untested.suspects), untested.prevention) == (2, "")
-    (finding,) = with_suspects_tested(result, scenario_of(text, RING)).by_design
+    (finding,) = with_suspects_tested(result, lean_scenario(text, RING)).by_design
     assert (finding.prevention, finding.suspects) == ("ring.sloppy_quorum=false", ())
     assert "forced" not in finding.explanation
 
 
 @pytest.mark.slow
 def test_clients_that_inherit_a_weak_setting_are_no_further_suspects():
-    _, result = script("isolate partition-leader(orders/0) for 1500ms", BROKER, "broker.client.acks=1")
+    _, result = lean_script("isolate partition-leader(orders/0) for 1500ms", BROKER, "broker.client.acks=1")
     (finding,) = result.by_design
     assert (finding.explanation.count("acks=1"), finding.prevention) == (1, "broker.client.acks=all")

@@ -1,7 +1,7 @@
 """Without pre-vote, a returning follower deposes the leader (Raft dissertation, 9.6)."""
 
 import pytest
-from helpers.measured import script
+from helpers.measured import lean_script
 
 from playground.health.causes import Reason
 from playground.record.explain.causes import main_cause
@@ -13,7 +13,7 @@ OFF = "raft.pre_vote=false"
 
 
 def outages(steps, *settings, seed=1):
-    _, result = script(steps, *RAFT, *settings, seed=seed)
+    _, result = lean_script(steps, *RAFT, *settings, seed=seed)
     return result, [outage for outage in result.overview.incidents["raft"].outages if not outage.is_startup]
 
 

@@ -3,7 +3,7 @@
 from functools import cache
 
 import pytest
-from helpers.measured import scenario_of
+from helpers.measured import lean_scenario
 
 from algorithms.units import SECOND
 from nodes.observation import Turn
@@ -25,7 +25,7 @@ PAUSE_AND_LOSS = f"{CASSANDRA}at 1s {PAUSE}\nat 2500ms {LOSS}\nwait 10s", 8958
 @cache
 def played(text, seed):
     """Return a run's overview, and the first coordinator of each request to the ring, by client and send time."""
-    run = Run(scenario_of(text), seed)
+    run = Run(lean_scenario(text), seed)
     world = run.session.world
     first_attempts = {}
 
@@ -35,7 +35,9 @@ def played(text, seed):
                 first_attempts.setdefault((seen.node, request.request_id), (seen.at, request.server))
 
     world.add_observer(observe)
-    run.play()
+    for _ in run.go_on():
+        if run.script.next_at() is None:
+            break
     coordinators = {(client, at): server for (client, _), (at, server) in first_attempts.items()}
     return run.with_overview(run.result()).overview, coordinators
 

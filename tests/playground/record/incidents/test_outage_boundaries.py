@@ -2,7 +2,7 @@
 
 import pytest
 from helpers.drawn_scripts import overlapping_script
-from helpers.measured import MS, SECOND, script
+from helpers.measured import MS, SECOND, unhealed
 from helpers.outage_histories import Ask, during, healthy, played, servers, spans, witness_of
 from helpers.tiers import cases
 
@@ -44,7 +44,7 @@ def test_a_request_in_flight_does_not_start_an_outage_before_its_fault(looks, st
 )
 def test_an_outage_is_as_old_as_its_fault_if_requests_are_always_in_flight(setting, fault):
     """A response that is already on its way still arrives, a few milliseconds after the fault."""
-    _, result = script(f"at 1s {fault}\nwait 600ms", setting, "workload.kind=closed", "workload.think=0ms")
+    _, result = unhealed(f"at 1s {fault}\nwait 600ms", setting, "workload.kind=closed", "workload.think=0ms")
     (figures,) = result.figures.values()
     assert 590 * MS <= figures.longest_outage <= 600 * MS
     assert figures.outage.since >= SECOND
@@ -54,7 +54,7 @@ def test_an_outage_is_as_old_as_its_fault_if_requests_are_always_in_flight(setti
 @pytest.mark.slow
 def test_the_outage_after_a_second_broker_dies_is_as_old_as_that_kill():
     steps = "at 990ms pause n1\nat 1.59s load 3\nat 3.09s cut n1 -- n5\nat 3.39s kill n1\nat 3.99s kill n4\nwait 600ms"
-    _, result = script(f"use screen-with-capacity\n{steps}")
+    _, result = unhealed(f"use screen-with-capacity\n{steps}", BROKER)
     ongoing = [outage.period for outage in outages_of(result, "broker") if outage.period.lasts]
     assert max(period.longest for period in ongoing) == 600 * MS
 
@@ -70,7 +70,7 @@ def test_an_idle_majority_is_unavailable_only_until_it_has_a_leader(seed):
     steps = (
         "put x 1\npartition leader app2 | rest\nwait 10ms\nput x 2 on app2\nwait 600ms\nput x 3 on app1\nget x on app1"
     )
-    _, result = script(steps, RAFT, NO_TRAFFIC, seed=seed)
+    _, result = unhealed(steps, RAFT, NO_TRAFFIC, seed=seed)
     figures = result.figures["raft"]
     (partition,) = result.overview.faults
     leaderless_for = result.leaders[-1].at - partition.since
@@ -87,21 +87,21 @@ def test_an_idle_majority_is_unavailable_only_until_it_has_a_leader(seed):
 )
 def test_an_isolated_client_does_not_make_an_idle_service_unavailable(service, request_line):
     steps = f"wait 1s\n{request_line} on app1\nwait 2s\nisolate app2\n{request_line} on app2\n{request_line} on app1"
-    _, result = script(steps, f'services=["{service}"]', NO_TRAFFIC)
+    _, result = unhealed(steps, f'services=["{service}"]', NO_TRAFFIC)
     assert result.figures[service].longest_outage == 0
     assert {outage.period.client for outage in outages_of(result, service)} == {"app2"}
 
 
 @pytest.mark.slow
 def test_a_service_that_none_of_its_clients_can_reach_is_unavailable():
-    _, result = script("at 1s isolate app1 app2\nwait 2s", RAFT)
+    _, result = unhealed("at 1s isolate app1 app2\nwait 2s", RAFT)
     assert result.figures["raft"].longest_outage == pytest.approx(2 * SECOND, abs=100 * MS)
 
 
 @pytest.mark.slow
 def test_a_response_from_another_shard_does_not_end_the_outage_of_a_client():
     steps = "use production\nat 1s cut app1 -- n1 for 2500ms\nwait 3s"
-    _, result = script(steps, BROKER, "nodes=3", "workload.rate=4", seed=6767)
+    _, result = unhealed(steps, BROKER, "nodes=3", "workload.rate=4", seed=6767)
     experience = result.overview.experiences["broker"]
     served = [request for request in experience.requests if request.client == "app1" and request.is_served]
     intervals = experience.log.of_clients["app1"]
@@ -120,7 +120,7 @@ def test_a_client_that_is_cut_off_does_not_prolong_the_outage_of_a_shard():
 @pytest.mark.slow
 def test_reads_are_not_unavailable_because_only_writes_were_sent_between_them():
     """Full disks stop a majority from appending to the log. Reads do not need that."""
-    _, result = script("at 1s disk n1 n2 n3 full\nwait 2s", RAFT, seed=304)
+    _, result = unhealed("at 1s disk n1 n2 n3 full\nwait 2s", RAFT, seed=304)
     experience = result.overview.experiences["raft"]
     assert all(request.took < 100 * MS for request in experience.requests if request.is_read)
     assert [outage.period.only for outage in outages_of(result, "raft")] == ["writes"]
@@ -133,7 +133,7 @@ def test_reads_are_not_unavailable_because_only_writes_were_sent_between_them():
 def test_partitions_that_go_down_with_a_second_broker_have_only_its_fault_and_its_time():
     """With 2 replicas and a minimum ISR of 2, a partition is down exactly while one of its brokers is."""
     topic = ("topic.clicks.replicas=2", "topic.clicks.min_isr=2", "topic.clicks.traffic=10")
-    _, result = script("at 2s pause n1 for 2300ms\nat 2900ms isolate n5 for 2400ms\nwait 3s", BROKER, *topic)
+    _, result = unhealed("at 2s pause n1 for 2300ms\nat 2900ms isolate n5 for 2400ms\nwait 3s", BROKER, *topic)
     _, isolation = result.overview.faults
     later = [it for it in outages_of(result, "broker") if any(own.since >= isolation.since for own in it.intervals)]
     assert later
@@ -145,7 +145,7 @@ def test_partitions_that_go_down_with_a_second_broker_have_only_its_fault_and_it
 def test_partial_outages_that_leave_no_range_available_are_a_total_outage():
     """One of four nodes is no quorum for any range. It remains alone from the kill until the pause ends."""
     steps = "at 2s remove node n3\nat 4100ms shut down n1 for 9300ms\nat 6100ms pause n4 for 8400ms"
-    _, result = script(f"use production\n{steps}\nat 7400ms kill n5 for 9s\nwait 3s", 'services=["ring"]')
+    _, result = unhealed(f"use production\n{steps}\nat 7400ms kill n5 for 9s\nwait 3s", 'services=["ring"]')
     _, _, pause, kill = result.overview.faults
     (total,) = result.overview.incidents["ring"].total_outages
     assert kill.since <= total.since < kill.since + 100 * MS
@@ -155,9 +155,9 @@ def test_partial_outages_that_leave_no_range_available_are_a_total_outage():
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("seed", cases(slow=[1, 14, 27, 239, 415, 416], long=range(200, 239)))
+@pytest.mark.parametrize("seed", cases(slow=[14, 27, 239, 415, 416], long=[1, *range(200, 239)]))
 def test_no_outage_is_older_than_its_first_fault_and_no_request_is_served_in_a_total_one(seed):
-    _, result = script(overlapping_script(seed), seed=seed)
+    _, result = unhealed(overlapping_script(seed), seed=seed)
     for service, record in result.overview.incidents.items():
         assert [it for it in record.outages if it.faults and it.period.since < it.faults[0].since] == []
         served_at = [request.ended for request in result.overview.experiences[service].requests if request.is_served]

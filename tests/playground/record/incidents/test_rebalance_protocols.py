@@ -5,7 +5,7 @@ The sources are KIP-62 (the poll interval), KIP-429 (cooperative rebalancing), K
 """
 
 import pytest
-from helpers.measured import MS, SECOND, script
+from helpers.measured import MS, SECOND, lean_script
 from helpers.tiers import cases
 
 from playground.health.group_history import Change, LaneState
@@ -38,7 +38,7 @@ def group_after(protocol, steps, *settings, consumers=3):
         "auto_commit_interval=1min",
         *settings,
     )
-    _, result = script("".join(f"set {setting}\n" for setting in header) + f"wait {AT}us\n{steps}\n")
+    _, result = lean_script("".join(f"set {setting}\n" for setting in header) + f"wait {AT}us\n{steps}\n")
     assert result.verdict == "pass"
     (group,) = result.overview.incidents["broker"].groups
     return group
@@ -97,7 +97,7 @@ def test_a_join_waits_for_the_listener_which_also_blocks_the_partitions_that_sta
 
 
 def test_a_lag_during_a_long_listener_is_charged_to_the_listener(protocol):
-    group = group_after(protocol, "add consumer\nwait 9s", "revoke_time=6s", consumers=2)
+    group = group_after(protocol, "add consumer\nwait 9s", "revoke_time=6s", "nodes=3", consumers=2)
     (lag,) = group.of_kind(GroupIncidentKind.LAG)
     assert "revoke_time" in lag.wait.cause
 
@@ -106,7 +106,9 @@ def test_a_join_waits_for_the_end_of_a_batch(protocol):
     # Each member has a backlog, so it is always busy with a batch of three records.
     batch = 3 * 400 * MS
     settings = ("process_time=400ms", "revoke_time=0s", "session.timeout.ms=3000", "workload.broker.rate=20")
-    group = group_after(protocol, "add consumer\nwait 9s", *settings, consumers=2)
+    group = group_after(
+        protocol, "add consumer\nwait 9s", *settings, "workload.broker.until=3s", "nodes=3", consumers=2
+    )
     gained = owned_by(group, "c3", group.until)
     assert len(gained) == 2
     if protocol == "kip-848":

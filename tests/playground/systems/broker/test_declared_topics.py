@@ -3,7 +3,7 @@
 import random
 
 import pytest
-from helpers.measured import SECOND, flowing, scenario_of, script
+from helpers.measured import SECOND, flowing, lean_script, scenario_of, script
 from helpers.tiers import cases
 
 from playground.config.variation import varied
@@ -52,7 +52,7 @@ def drawn(seed):
     return "".join([*lines, f"wait 1s\nkill {' '.join(victims)} for 4s\nwait 2s\n"]), topics, victims
 
 
-@pytest.mark.parametrize("seed", cases(quick=[1], slow=range(2, 8), long=range(8, 60)))
+@pytest.mark.parametrize("seed", cases(quick=[1], slow=[2, 3], long=range(4, 60)))
 def test_a_topic_stays_down_if_and_only_if_too_few_of_its_replicas_are_alive(seed):
     text, declared, victims = drawn(seed)
     run, result = script(text)
@@ -78,7 +78,7 @@ def test_a_topic_stays_down_if_and_only_if_too_few_of_its_replicas_are_alive(see
 
 @pytest.mark.slow
 def test_a_cluster_whose_only_topic_is_idle_runs_to_its_end():
-    _, result = script(BROKER + "set topic.orders.traffic=0\n" + KILL)
+    _, result = lean_script(BROKER + "set topic.orders.traffic=0\n" + KILL)
     assert result.figures["broker"].requests == 0
     assert not result.failed_steps
 
@@ -86,7 +86,7 @@ def test_a_cluster_whose_only_topic_is_idle_runs_to_its_end():
 @pytest.mark.slow
 def test_the_headline_has_the_outage_of_a_topic_even_if_no_topic_has_traffic():
     idle = "set topic.orders.traffic=0\nset topic.clicks.replicas=1\nset topic.clicks.min_isr=1\n"
-    _, result = script(BROKER + idle + KILL)
+    _, result = lean_script(BROKER + idle + KILL)
     assert result.figures["broker"].requests == 0
     assert result.figures["broker"].topics["clicks"].longest_outage >= 4 * SECOND  # Its only replica is down for 4 s.
     assert "clicks" in headline(result)
@@ -116,7 +116,7 @@ def test_a_condition_and_the_summary_have_the_same_numbers_for_a_topic():
 
 @pytest.mark.slow
 def test_a_failed_condition_explains_only_its_own_topic():
-    _, result = script(BROKER + TWO_TOPICS + KILL + "expect outage(payments) < 2s\nexpect outage(clicks) < 2s\n")
+    _, result = lean_script(BROKER + TWO_TOPICS + KILL + "expect outage(payments) < 2s\nexpect outage(clicks) < 2s\n")
     assert [step.line for step in result.failed_steps] == [11]
     assert "topic clicks: " in flowing(result)
     assert "topic payments: " not in flowing(result)
@@ -125,7 +125,7 @@ def test_a_failed_condition_explains_only_its_own_topic():
 @pytest.mark.slow
 def test_only_the_topic_with_acks_1_loses_writes_in_an_isolation():
     text = BROKER + TWO_TOPICS + "set topic.clicks.acks=1\nwait 1s\nisolate n2 for 2s\nwait 2s\n"
-    _, result = script(text + "expect lost-writes(clicks) > 0\nexpect lost-writes(payments) == 0\n")
+    _, result = lean_script(text + "expect lost-writes(clicks) > 0\nexpect lost-writes(payments) == 0\n")
     figures = result.figures["broker"]
     assert not result.failed_steps
     assert {name: topic.lost_writes for name, topic in figures.topics.items()} == {
@@ -135,7 +135,7 @@ def test_only_the_topic_with_acks_1_loses_writes_in_an_isolation():
 
 @pytest.mark.slow
 def test_a_created_topic_stays_idle_and_its_row_names_the_setting_for_traffic():
-    _, result = script(BROKER + "topic create logs --replicas 1\n" + KILL + "expect outage(logs) > 3s\n")
+    _, result = lean_script(BROKER + "topic create logs --replicas 1\n" + KILL + "expect outage(logs) > 3s\n")
     assert not result.failed_steps
     assert result.figures["broker"].topics["logs"].requests == 0
     assert "topic.logs.traffic" in flowing(result)
@@ -144,7 +144,7 @@ def test_a_created_topic_stays_idle_and_its_row_names_the_setting_for_traffic():
 @pytest.mark.slow
 def test_an_outage_of_the_only_busy_topic_is_no_outage_of_an_idle_one():
     text = BROKER + "set topic.orders.partitions=1\nset topic.orders.replicas=1\nset topic.idle.partitions=1\n"
-    run, _ = script(text + "wait 1s\n")
+    run, _ = lean_script(text + "wait 1s\n")
     image = newest_image(run.session.world, "broker")
     (victim,) = image.of_topic("orders")[0].replicas
     assert victim not in image.of_topic("idle")[0].replicas
@@ -156,7 +156,7 @@ def test_an_outage_of_the_only_busy_topic_is_no_outage_of_an_idle_one():
 @pytest.mark.slow
 def test_a_topic_can_have_a_consumer_group_of_its_own():
     text = KAFKA + "set consumers=3\nset topic.clicks.traffic=20\nset topic.clicks.group=stats\n"
-    run, result = script(text + "set topic.clicks.consumers=4\nwait 2s\nadd consumer\nwait 5s\n")
+    run, result = lean_script(text + "set topic.clicks.consumers=4\nwait 2s\nadd consumer\nwait 5s\n")
     lanes = {group.name: group.history.lanes for group in result.overview.incidents["broker"].groups}
     assert {name: {partition.split("/")[0] for partition in own} for name, own in lanes.items()} == {
         "billing": {"orders"}, "stats": {"clicks"}
@@ -236,7 +236,7 @@ def test_an_invalid_declaration_is_rejected_with_its_line_and_what_is_valid(line
 def test_a_producer_is_not_charged_with_the_outage_of_a_topic_that_it_does_not_use():
     """A topic with one replica is down for the whole fault, and one with three only until the controller fences n4."""
     logs = "set topic.logs.replicas=1\nset topic.logs.traffic=10\n"
-    _, result = script(f"{KAFKA}{logs}wait 1s\nkill n4 for 15s\nwait 2s\n")
+    _, result = lean_script(f"{KAFKA}{logs}wait 1s\nkill n4 for 15s\nwait 2s\n")
     phase = next(phase for phase in results_of(result.overview, result).phases if not phase.is_baseline)
     service = phase.rows[0].service
     assert phase.row(service, "app1").outage.length < 11 * SECOND

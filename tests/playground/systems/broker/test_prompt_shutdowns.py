@@ -1,6 +1,7 @@
 """A broker exits long before it would be killed, whether or not another node can take over from it."""
 
 import pytest
+from msgspec.structs import replace
 
 from algorithms.broker.controller.active import QUORUM_SHUTDOWN_TIMEOUT
 from algorithms.units import SECOND
@@ -16,7 +17,8 @@ def waits_for_exit(lines: str) -> tuple[list[int], int]:
     """Return how long after the first second each node exits, and the time after which one is killed."""
     text = f'set services=["broker"]; set consumers=0; set workload.broker.rate=1; {lines}; wait 31s'
     seen = []
-    run = Run.of(read_file(text.replace("; ", "\n"), "test.chaos"), observers=[seen.append])
+    scenario = replace(read_file(text.replace("; ", "\n"), "test.chaos"), is_lean=True, is_measured=False)
+    run = Run.of(scenario, observers=[seen.append])
     grace = run.session.world.grace
     run.play_to(SECOND + grace)
     return [event.at - SECOND for event in seen if type(event) is Injected and type(event.fault) is Kill], grace

@@ -7,7 +7,15 @@ opposite difference.
 import json
 
 import pytest
-from helpers.measured import MS, SECOND, figures_after, flowing, scenario_of, script
+from helpers.measured import (
+    MS,
+    SECOND,
+    figures_after,
+    flowing,
+    lean_scenario,
+    lean_script,
+    scenario_of,
+)
 from helpers.releases import playground
 
 from playground.cluster.session import Session
@@ -28,11 +36,11 @@ TWO_GROUPS = (*BROKER, "topic.payments.traffic=10", "topic.payments.group=fraud"
 
 
 def group_after(steps, *settings, group="billing"):
-    return figures_after(scenario_of(steps, *settings))["broker"].groups[group]
+    return figures_after(lean_scenario(steps, *settings))["broker"].groups[group]
 
 
 def at_last_step(steps, *settings):
-    run = Run(scenario_of(steps, *settings))
+    run = Run(lean_scenario(steps, *settings))
     for _ in run.go_on():
         if run.script.next_at() is None:
             break
@@ -97,7 +105,7 @@ def test_a_client_that_also_runs_a_workload_can_be_slowed():
 @pytest.mark.parametrize(("lasts", "is_evicted"), [("3s", True), ("1s", False)])
 def test_a_consumer_leaves_its_group_only_if_its_batch_really_exceeds_the_poll_interval(protocol, lasts, is_evicted):
     settings = (*BROKER, "process_time=1ms", "max_poll_interval=2s", f"rebalance_protocol={protocol}")
-    _, result = script(f"slow-consumer c1 1min for {lasts}\nwait 3s", *settings)
+    _, result = lean_script(f"slow-consumer c1 1min for {lasts}\nwait 3s", *settings)
     events = record_of(result).history.member_events
     assert [event.member for event in events if event.change is Change.EVICTED] == ["c1"] * is_evicted
     assert result.exit_code == 0
@@ -106,13 +114,13 @@ def test_a_consumer_leaves_its_group_only_if_its_batch_really_exceeds_the_poll_i
 @pytest.mark.slow
 def test_the_earlier_limit_of_a_shortened_batch_does_not_evict_a_busy_consumer():
     settings = (*BROKER, "consumers=1", "process_time=60ms", "max_poll_records=5", "max_poll_interval=2s")
-    _, result = script("slow-consumer c1 1min for 1s\nwait 2s", *settings)
+    _, result = lean_script("slow-consumer c1 1min for 1s\nwait 2s", *settings)
     assert Change.EVICTED not in [event.change for event in record_of(result).history.member_events]
 
 
 @pytest.mark.slow
 def test_the_report_blames_the_lag_on_the_slow_consumer_and_not_on_a_later_fault():
-    _, result = script("slow-consumer c1 400ms\nskew n1 +1ms\nwait 4s\nheal\nwait 2s", *BROKER)
+    _, result = lean_script("slow-consumer c1 400ms\nskew n1 +1ms\nwait 4s\nheal\nwait 2s", *BROKER)
     (lag,) = record_of(result).of_kind(GroupIncidentKind.LAG)
     assert lag.trigger.fault.verb == "slow-consumer"
     assert lag.trigger.fault.in_words in headline(result)
@@ -123,7 +131,7 @@ def test_the_report_blames_the_lag_on_the_slow_consumer_and_not_on_a_later_fault
     ("line", "valid"), [("slow-consumer n1 1s", "c1"), ("slow-consumer consumers(x) 1s", "billing")]
 )
 def test_a_target_that_is_no_consumer_fails_the_step_and_gets_the_valid_ones(line, valid):
-    _, result = script(line, *BROKER)
+    _, result = lean_script(line, *BROKER)
     (failure,) = (check for check in result.checks if check.holds is False)
     assert valid in failure.detail
 
@@ -133,7 +141,7 @@ def test_a_target_that_is_no_consumer_fails_the_step_and_gets_the_valid_ones(lin
     ("steps", "kind"), [("slow-consumer app1 1s", "not consuming"), ("slow-consumer c1 1s\nheal c1", "still slow")]
 )
 def test_a_step_that_does_less_than_it_seems_gets_a_warning(steps, kind):
-    _, result = script(steps, *BROKER)
+    _, result = lean_script(steps, *BROKER)
     assert [warning.kind for warning in step_warnings(result)] == [kind]
 
 
@@ -164,7 +172,7 @@ def test_a_backlog_drains_at_the_service_rate_less_the_arrival_rate(seconds):
 @pytest.mark.slow
 @pytest.mark.parametrize(("steps", "holds"), [("wait 2s", True), ("slow-consumer c1 1s\nwait 3s", False)])
 def test_a_backlog_that_has_not_drained_meets_no_limit(steps, holds):
-    _, result = script(f"{steps}\nexpect drain-time(billing) < 1h", *ONE_CONSUMER)
+    _, result = lean_script(f"{steps}\nexpect drain-time(billing) < 1h", *ONE_CONSUMER)
     assert (result.exit_code == 0) is holds
 
 
@@ -224,7 +232,7 @@ def test_a_new_group_is_owed_earlier_records_only_if_it_starts_with_them(reset, 
 @pytest.mark.slow
 @pytest.mark.parametrize("fault", ["kill n2 for 2s", "kill app1", "kill c1 for 1s", "lose app1 -- * 30% for 2s"])
 def test_no_record_stays_owed_once_a_group_has_caught_up(fault):
-    assert not group_after(f"{fault}\nwait 10s", *BROKER).end_to_end.is_open
+    assert not group_after(f"{fault}\nwait 6s", *BROKER).end_to_end.is_open
 
 
 @pytest.mark.slow
@@ -277,7 +285,7 @@ def test_each_group_has_its_own_metrics_in_conditions_json_and_comparisons(tmp_p
 @pytest.mark.slow
 @pytest.mark.parametrize(("settings", "is_listed"), [(TWO_GROUPS, True), (BROKER, False)])
 def test_the_report_lists_the_consumers_of_each_group_if_there_are_several(settings, is_listed):
-    run, result = script("wait 1s", *settings)
+    run, result = lean_script("wait 1s", *settings)
     for group in result.overview.incidents["broker"].groups:
         members = [
             name
@@ -300,7 +308,7 @@ def test_the_report_lists_the_consumers_of_each_group_if_there_are_several(setti
     ],
 )
 def test_a_command_that_chooses_among_several_groups_says_which(line, settings, groups):
-    _, result = script(line, *settings)
+    _, result = lean_script(line, *settings)
     warnings = [warning for warning in step_warnings(result) if warning.kind == "chosen group"]
     assert len(warnings) == len(groups)
     assert all(f'"{group}"' in warning.text for group, warning in zip(groups, warnings, strict=True))

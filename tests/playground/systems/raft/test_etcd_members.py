@@ -4,6 +4,7 @@ from random import Random
 
 import pytest
 from helpers.tiers import cases
+from msgspec.structs import replace
 
 from algorithms.raft import reconfiguration
 from algorithms.raft.messages import Configuration
@@ -214,11 +215,11 @@ def changes_among_faults(seed, services='"raft"'):
 
 def broken_checks(scenario, seed):
     """A refused change fails the check `steps`, which is no alarm."""
-    result = Run(scenario, seed).play().result()
+    result = Run(replace(scenario, is_measured=False), seed).play().result()
     return [check.name for check in result.checks if check.verdict == "fail" and check.name != "steps"]
 
 
-@pytest.mark.parametrize("seed", cases(slow=range(1, 5), long=range(5, 60)))
+@pytest.mark.parametrize("seed", cases(slow=[1, 2], long=range(3, 60)))
 def test_random_faults_during_changes_of_members_raise_no_false_alarm(seed):
     assert broken_checks(changes_among_faults(seed), seed) == []
 

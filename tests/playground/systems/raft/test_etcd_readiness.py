@@ -1,7 +1,7 @@
 """An etcd member accepts clients only after it has applied its own publish entry."""
 
 import pytest
-from helpers.measured import SECOND, scenario_of, script
+from helpers.measured import SECOND, lean_script, scenario_of
 
 from algorithms.replicated.messages import Publish
 from playground.runner.run import Run
@@ -38,7 +38,7 @@ def test_a_member_that_knows_a_leader_without_a_quorum_accepts_no_clients():
 @pytest.mark.parametrize("steps", ["wait 30s\nadd node", "kill follower for 30s"])
 def test_no_request_waits_for_a_member_that_is_catching_up(steps):
     """Catching up takes 30 s * 30 writes per second * 0.2 / 100, or almost 2 s."""
-    _, result = script(f"{HEADER}\nset capacity=100\nset traffic=40\n{steps}\nwait 25s")
+    _, result = lean_script(f"{HEADER}\nset capacity=100\nset traffic=40\n{steps}\nwait 25s")
     assert result.outcome == "pass"
     (experience,) = result.overview.experiences.values()
     assert max(request.took for request in experience.requests if request.began > 29 * SECOND) < SECOND

@@ -5,6 +5,7 @@ The sources are `StorageService` (`checkForEndpointCollision`, `decommission`, `
 """
 
 import pytest
+from msgspec.structs import replace
 
 from algorithms.machine import Ok
 from algorithms.ring import leaving
@@ -32,11 +33,11 @@ def scenario_of(steps):
 
 
 class Played:
-    """A finished run, with every ring table that a server has saved."""
+    """A finished run without meters, with every ring table that a server has saved."""
 
     def __init__(self, steps):
         self.tables: dict[int, Ring] = {}
-        self.run = Run(scenario_of(steps), observers=(self._observe,)).play()
+        self.run = Run(replace(scenario_of(steps), is_measured=False), observers=(self._observe,)).play()
         self.result = self.run.result()
         self.members = table(self.run.session.world, "ring").names
 

@@ -8,6 +8,7 @@ from helpers.screen.boards import Watched
 from helpers.screen.hunting import MS, Hunt, spec_of
 
 from algorithms.ring import eviction
+from playground.experiments.sweeps.unmeasured import without_unused_meters
 from playground.runner.run import Run
 from playground.scripts.files.scenario import read_scenario
 
@@ -41,7 +42,8 @@ MOVING = "wait until moving(ring) within 5s"
 
 def outcome_of(steps):
     """The newest table once everything is healed, and the checks that have not passed."""
-    run = Run(read_scenario(SCENARIO.format(steps=steps.replace("; ", "\n")), "operator", "operator"), 1)
+    scenario = read_scenario(SCENARIO.format(steps=steps.replace("; ", "\n")), "operator", "operator")
+    run = Run(without_unused_meters(scenario), 1)
     result = run.play().result()
     return run.session.state("ring").ring, [each for each in result.checks if each.verdict != "pass"]
 

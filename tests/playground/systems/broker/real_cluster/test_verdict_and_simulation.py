@@ -3,6 +3,7 @@
 import pytest
 from helpers.broker.real_clusters import described, drawn, state_after
 from helpers.tiers import cases
+from msgspec.structs import replace
 
 from algorithms.units import SECOND
 from playground.runner.run import Run
@@ -57,7 +58,7 @@ def simulated(cluster, kind, failure, seed, should_recover):
         f"at 6s {kind} {target}",
         "wait 100s",
     ]
-    run = Run(script_scenario("\n".join(lines), "t", "t"), seed)
+    run = Run(replace(script_scenario("\n".join(lines), "t", "t"), is_lean=True), seed)
     for end in range(24 * SECOND, 100 * SECOND, 10 * SECOND):
         run.play_to(end)
         late = [it for it in run.histories["broker"] if end - 5 * SECOND <= it.invoked_at < end - SECOND]
