@@ -12,6 +12,7 @@ from algorithms.machine import Note
 from nodes.observation import Turn
 from playground.runner.run import Run
 from playground.scripts.files.scenario import read_scenario
+from playground.usercode.hosts.maelstrom.search import searching
 
 
 def scenario(server="", client="", steps="wait 10s", settings="", services='"program"', nodes=1):
@@ -58,3 +59,9 @@ def compile_grpc():
 def skip_shrinking(monkeypatch):
     """`playground test` reports a failing seed as it was played. Shrinking would take most of a test's time."""
     monkeypatch.setattr("playground.usercode.testing.sweep.SeedSweep._smallest", lambda self, failure, seconds: failure)
+
+
+def skip_shortening(monkeypatch):
+    """The schedule search reports the steps of a failure as it took them, and does not tell which faults they need."""
+    for name in ("OF_A_CLASS", "OF_A_PROGRAM"):
+        monkeypatch.setattr(searching, name, getattr(searching, name)._replace(shrinking_turns=0))

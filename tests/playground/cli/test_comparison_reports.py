@@ -178,7 +178,7 @@ def test_the_name_of_a_topic_stays_text(run):
         ("wait 100ms", """--seeds 1 --compare 'fault=none,"kill n1"'"""),
         pytest.param("use production\nwait 1s", "--seeds 2 --set production_edition=4", marks=pytest.mark.slow),
         pytest.param("use production\nwait 1s", "--seeds 1 --compare nodes=3,5", marks=pytest.mark.slow),
-        pytest.param("set nodes=1", "--each-fault", marks=pytest.mark.slow),
+        pytest.param("set nodes=1\nset workload.rate=2", "--each-fault", marks=pytest.mark.slow),
     ],
 )
 def test_the_last_command_reproduces_the_document(run, script, options):
@@ -194,7 +194,8 @@ def test_the_last_command_reproduces_the_document(run, script, options):
 @pytest.mark.parametrize("seed", range(3))
 def test_the_table_has_the_values_of_the_json_report(run, seed):
     service, script = drawn_comparison(seed)
-    ran = run(script, "--seeds 1 --json -")
+    other = "ring" if service == "raft" else "raft"  # The rows name their service only if there are several.
+    ran = run(f'set services=["{service}", "{other}"]\nset workload.rate=5\n{script}', "--seeds 1 --json -")
     tokens = parsed()
     check_structure(tokens)
     designs = json.loads(ran.out)["designs"]

@@ -187,8 +187,9 @@ def test_the_commands_for_a_failure_of_ones_own_program_work_after_each_edit(cap
 def test_the_saved_failure_of_a_simulated_test_runs_after_an_edit():
     text = "import pytest\n@pytest.mark.simulated(seeds=1)\ndef test_it():\n    assert {}\n"
     Path("test_mine.py").write_text(text.format(False), encoding="utf-8")
-    command = [sys.executable, "-m", "pytest", "test_mine.py", "--chaos-reports", "found"]
-    assert subprocess.run(command, capture_output=True, check=False).returncode == 1
+    alone = os.environ | {"PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1"}  # The other plugins take seconds to import.
+    command = [sys.executable, "-m", "pytest", "-p", "cluster_playground", "test_mine.py", "--chaos-reports", "found"]
+    assert subprocess.run(command, env=alone, capture_output=True, check=False).returncode == 1
     (saved,) = Path("found").glob("*.toml")
     Path("test_mine.py").write_text(text.format(True), encoding="utf-8")
     assert playground(f"run {saved.as_posix()}") == 0

@@ -54,13 +54,14 @@ def longest_unread(report):
     return max(group["unread"].values())
 
 
-@pytest.mark.parametrize("seeds", cases(slow=[1, 2]))
+@pytest.mark.parametrize("seeds", cases(slow=[2], long=[1]))
 def test_every_format_of_a_comparison_has_the_unread_times_of_the_single_runs(run, seeds):
     options = f"--compare rebalance_protocol={','.join(PROTOCOLS)} --seeds {seeds} --jobs 1"
-    terminal = run(BROKER + JOIN, f"{options} --json t.json --markdown t.md --html t.html")
+    joining = f"{BROKER}set nodes=3\n{JOIN}"
+    terminal = run(joining, f"{options} --json t.json --markdown t.md --html t.html")
     wide, narrow = pictures_in(read("t.html"))
     for protocol, design in zip(PROTOCOLS, json.loads(read("t.json"))["designs"], strict=True):
-        report = run(BROKER + JOIN, f"--set rebalance_protocol={protocol} --seed 1 --json -")
+        report = run(joining, f"--set rebalance_protocol={protocol} --seed 1 --json -")
         (single,) = json.loads(report)["report"]["groups"]
         (compared,) = design["groups"]
         assert compared["lanes"] == single["lanes"]
@@ -109,6 +110,7 @@ def test_a_page_has_the_lanes_and_the_peak_lag_of_the_report_and_keeps_names_as_
 
 def test_each_fault_has_the_stall_of_commits_that_the_run_of_that_fault_has(run):
     design = 'use production\nset services=["kafka"]\nset nodes=3\nset metadata.max.age.ms=4500\n'
+    design += "set traffic=1\nset consumers=1\nset num.partitions=1\nset offsets.topic.num.partitions=1\n"
     rows = json.loads(run(design, "--each-fault --seeds 1 --jobs 1 -v --json -"))["rows"]
     table = " ".join(row["effect"] for row in rows if row["faults"].startswith("kill"))
     stalls = []
@@ -121,6 +123,6 @@ def test_each_fault_has_the_stall_of_commits_that_the_run_of_that_fault_has(run)
 def test_a_comparison_reports_a_lag_that_no_configuration_removes(run):
     """One key goes to one partition, which only one consumer reads: 40 records/s arrive, and it processes 20."""
     hot = "set workload.broker.keys=1\nset traffic=40\nset process_time=50ms\ncompare consumers=2,6\nwait 5s\n"
-    report = " ".join(run(f"use production\n{BROKER}{hot}", "--seeds 1").split())
+    report = " ".join(run(f"use production\n{BROKER}set nodes=3\n{hot}", "--seeds 1").split())
     assert re.search(r"consumer lag ≥ 2\.\d s ≥ 2\.\d s", report)
     assert "hot partition" in report

@@ -179,7 +179,7 @@ def test_options_that_need_a_simulation_are_rejected_with_the_way_to_one(run, op
     assert "fault=kill" in ran.err
 
 
-@pytest.mark.parametrize("seed", cases(quick=[8], slow=[0, 1, 2, 4], long=range(9, 60)))
+@pytest.mark.parametrize("seed", cases(quick=[8], slow=[1, 2], long=[0, 4, *range(9, 60)]))
 def test_the_script_starts_in_the_state_of_the_file(run, seed):
     cluster = drawn(seed, brokers=(1, 6), topics=5, partitions=(1, 3))
     cluster.topics[OFFSETS] = cluster.topics.pop("topic.4")
@@ -200,7 +200,7 @@ def test_the_script_starts_in_the_state_of_the_file(run, seed):
         assert [(it.replicas, it.in_sync_replicas, it.leader) for it in image.of_topic(topic)] == expected
 
 
-@pytest.mark.parametrize("seed", cases(quick=[1], slow=[2, 3]))
+@pytest.mark.parametrize("seed", cases(quick=[1], slow=[2], long=[3]))
 def test_the_excerpt_of_a_large_cluster_shows_the_failure_that_the_report_suggests(run, seed):
     text = described(drawn(seed, brokers=(70, 70), topics=40, partitions=(1, 90)))
     *_, setting = shlex.split(run(text).out.splitlines()[-1])

@@ -180,7 +180,7 @@ async def test_a_wrong_name_gets_the_right_one(cluster):
         cluster.events("paxos")
 
 
-@pytest.mark.parametrize("seed", cases(slow=[1, 2, 3], long=range(4, 25)))
+@pytest.mark.parametrize("seed", cases(slow=[2], long=[1, *range(3, 25)]))
 def test_listening_changes_neither_the_digest_nor_the_report(seed):
     heard = []
 

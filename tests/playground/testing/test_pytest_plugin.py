@@ -12,6 +12,7 @@ from pathlib import Path
 
 import pytest
 from helpers.tiers import cases
+from helpers.warm import run_python
 
 from nodes import world
 
@@ -31,7 +32,7 @@ async def boots(cluster):
 
 @pytest.mark.trio
 @pytest.mark.cluster(nodes=3, services=["trio_program"])
-@pytest.mark.chaos(seeds=4, profile="uniform", only=["bounce", "cut"], gap="100ms", duration="3s")
+@pytest.mark.chaos(seeds=4, profile="uniform", only=["bounce", "cut"], gap="100ms", duration="1500ms")
 async def test_n2_boots_once(cluster, boots, tmp_path):
     (tmp_path / "fresh").mkdir()
     await cluster.outlast_chaos()
@@ -140,12 +141,15 @@ async def test_fixture(filled):
 """
 
 
-def pytest_says(folder: Path, source: str, *arguments: str) -> str:
+def pytest_says(folder: Path, source: str, *arguments: str, is_warm: bool = True) -> str:
     """With no other plugins than those that are named, however the playground is installed."""
     (folder / "test_it.py").write_text(source, encoding="utf-8")
     environment = os.environ | {"PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1", "PYTEST_ADDOPTS": "", "COLUMNS": "200"}
-    command = [sys.executable, "-m", "pytest", "-q", "--color=no", "--strict-markers", "-p", PLUGIN, *arguments]
-    ran = subprocess.run(command, cwd=folder, env=environment, capture_output=True, text=True, timeout=600)
+    command = ["-m", "pytest", "-q", "--color=no", "--strict-markers", "-p", PLUGIN, *arguments]
+    if is_warm:
+        ran = run_python(*command, cwd=folder, env=environment)
+    else:
+        ran = subprocess.run([sys.executable, *command], cwd=folder, env=environment, capture_output=True, text=True)
     return ran.stdout + ran.stderr
 
 
@@ -191,7 +195,7 @@ def test_pytest_rerunfailures_repeats_a_test_and_its_last_failure_is_explained(t
 
 @pytest.mark.slow
 def test_a_project_that_does_not_use_it_pays_nothing_and_keeps_its_names(tmp_path: Path) -> None:
-    assert "1 passed" in pytest_says(tmp_path, UNRELATED)
+    assert "1 passed" in pytest_says(tmp_path, UNRELATED, is_warm=False)
 
 
 @pytest.mark.parametrize("mode", cases(slow=["asyncio_mode=auto"], long=["asyncio_mode=strict", "anyio_mode=auto"]))

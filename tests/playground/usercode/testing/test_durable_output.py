@@ -121,9 +121,8 @@ IN_BATCHES = f"batch.append(name)\nif len(batch) < 7: continue\nprint(*batch, fi
 
 def experiment_for(work, duration="2s", **options):
     Path("app.py").write_text(CONSUMER.format(work=indent(work, " " * 12)))
-    return prepare(
-        Options(programs=("app.py",), input=("in",), duration=duration, patience="12s", **options), "programs"
-    )
+    given = Options(programs=("app.py",), input=("in",), nodes=1, duration=duration, patience="12s", **options)
+    return prepare(given, "programs")
 
 
 @pytest.mark.slow

@@ -127,7 +127,10 @@ for _ in range(20):
 def test_a_paused_holder_sells_a_seat_twice_unless_its_write_is_fenced(tmp_path, monkeypatch, lock, work, is_fenced):
     monkeypatch.chdir(tmp_path)
     Path("app.py").write_text(SELLER.format(work=work, is_fenced=is_fenced) + LOCKS[lock])
-    options = Options(programs=("app.py", "app.py"), processed=r"sold (\d+)", exactly_once=True, restart=True)
+    nodes = 3 if "znode" in lock else 1  # A Redis lease expires in the same way on one server.
+    options = Options(
+        programs=("app.py", "app.py"), processed=r"sold (\d+)", exactly_once=True, restart=True, nodes=nodes
+    )
     scenario = prepare(options, "programs").scenario
 
     def has_duplicate(seed):

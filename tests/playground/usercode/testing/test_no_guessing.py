@@ -49,11 +49,12 @@ def planned(path, source):
     return hosting.workload_of(experiment.scenario.spec), experiment.plan
 
 
-@pytest.mark.parametrize("kind", cases(slow=["ids", "store", "counter"]))
-def test_names_of_files_and_comments_change_no_plan(kind):
+@pytest.mark.parametrize("draws", cases(slow=[1], long=[3]))
+@pytest.mark.parametrize("kind", ["ids", "store", "counter"])
+def test_names_of_files_and_comments_change_no_plan(kind, draws):
     handlers = ECHO + {"store": STORE, "counter": COUNTER, "ids": IDS}[kind]
     rng, plain = random.Random(1), planned(Path("app.py"), CLASS + handlers)
-    for _ in range(3):
+    for _ in range(draws):
         lines = [f"{line}  # {' '.join(rng.sample(WORDS, 3))}" for line in (CLASS + handlers).splitlines()]
         folder, stem = rng.sample(WORDS[2:8], 2)
         source = "\n".join((f'"""{" ".join(rng.sample(WORDS, 6))}"""', *lines))

@@ -3,14 +3,13 @@
 import os
 import re
 import shutil
-import subprocess
-import sys
 from itertools import product
 from pathlib import Path
 
 import pytest
 from helpers.programs import skip_shrinking
 from helpers.tiers import cases
+from helpers.warm import run_python
 
 from algorithms.machine import counted
 from playground.cli.main import _main
@@ -95,7 +94,7 @@ def test_a_crash_that_a_restart_has_covered_is_still_told(command, folder):
 
 
 @pytest.mark.slow
-def test_a_program_that_recovers_after_a_long_timeout_of_its_own_is_not_blamed(command, folder):
+def test_a_program_that_recovers_after_a_long_timeout_of_its_own_is_not_blamed(command, folder, monkeypatch):
     source = """
 import os, time
 for _ in range(60 * os.path.exists("began")):
@@ -106,6 +105,7 @@ time.sleep(1)
     (folder / "slow.py").write_text(source)
     code, report = command("slow.py", "--seeds", 8)
     assert (code, "slow to recover" in report, "Shrinking" in report) == (0, True, False)
+    skip_shrinking(monkeypatch)
     assert command("slow.py", "--seeds", 8, "--patience", "20s")[0] == 1
 
 
@@ -210,8 +210,7 @@ def test_a_fixture_stays_outside(monkeypatch):
 def test_plain_tests_run_as_programs(folder):
     (folder / "test_mine.py").write_text(TESTS)
     alone = os.environ | {"PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1"}  # The other plugins take seconds to import.
-    command = [sys.executable, "-m", "pytest", "-p", "cluster_playground.pytest_plugin", "test_mine.py"]
-    told = subprocess.run(command, env=alone, capture_output=True, text=True).stdout
+    told = run_python("-m", "pytest", "-p", "cluster_playground.pytest_plugin", "test_mine.py", env=alone).stdout
     assert "2 failed, 1 passed" in told
     assert re.search(r"test_a_sleep_is_exact has failed: AssertionError: assert \d+ == 1", told)
     assert "pause test" in told

@@ -136,7 +136,8 @@ def test_a_writer_is_run_again_with_a_new_value_however_it_ends(ending):
 
 
 @pytest.mark.slow
-def test_a_curl_line_for_one_server_reaches_each():
+def test_a_curl_line_for_one_server_reaches_each(monkeypatch):
+    monkeypatch.setattr("playground.usercode.testing.programs.dry_run.ENOUGH", 200)  # Each write starts a process.
     options = Options(programs=STORES, writes=("curl -X PUT localhost:7001/{key} -d {value}",))
     lines = printed(prepare(options, "programs").scenario, 2_000_000)
     assert {line.node for line in lines if re.fullmatch(r"stored /k\d \d+", line.text)} == {"store7001", "store7002"}

@@ -99,7 +99,7 @@ with ThreadPoolExecutor(4) as pool:
 )
 def test_a_kill_after_a_commit_shows_whether_the_commit_ran_ahead_of_the_work(seconds, seed, commits_early):
     Path("app.py").write_text(CONSUMER.format(seconds=seconds, commits_early=commits_early))
-    scenario = prepare(Options(programs=("app.py",), patience="12s"), "programs").scenario
+    scenario = prepare(Options(programs=("app.py",), nodes=1, patience="12s"), "programs").scenario
     result = Run.of(scenario, seed).play().result()
     assert "kill app" in [fault.text for fault in result.faults]
     assert failed_checks(result) == (["at-least-once"] if commits_early else [])
@@ -139,11 +139,11 @@ while True:
 @pytest.mark.slow
 def test_talk_alone_is_not_called_progress(capsys):
     Path("app.py").write_text(POLLER)
-    code, report, facts = report_of(capsys, "app.py")
+    code, report, facts = report_of(capsys, "app.py", "--nodes", "1")
     assert (code, facts["checked"]) == (3, ["no-crash"])
     assert "✓" not in report
     assert all(flag in report for flag in ("--acknowledged", "--processed", "--progress", "--never"))
-    assert "progress" in report_of(capsys, "app.py", "--progress", "tick")[2]["checked"]
+    assert "progress" in report_of(capsys, "app.py", "--nodes", "1", "--progress", "tick")[2]["checked"]
 
 
 @pytest.mark.slow

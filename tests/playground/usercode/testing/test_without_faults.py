@@ -10,6 +10,7 @@ from helpers.tiers import cases
 
 from playground.cli.main import _main
 from playground.usercode.hosts.maelstrom import hosting
+from playground.usercode.hosts.maelstrom.search import searching
 from playground.usercode.testing.search import Examination
 
 DEAD_TASKS = ("dead_task.py 0", "dead_task.py 1", "dead_task.py 2")
@@ -86,7 +87,8 @@ def test_reads_that_are_never_answered_come_before_a_crash_that_needs_a_fault(re
 
 
 @pytest.mark.parametrize(("after_a_restart", "in_full"), cases(slow=[(LOSS, ["consistency"])], long=[(CRASH, [])]))
-def test_only_a_worse_failure_follows_it_in_full(report, after_a_restart, in_full):
+def test_only_a_worse_failure_follows_it_in_full(report, monkeypatch, after_a_restart, in_full):
+    monkeypatch.setattr(searching, "OF_A_CLASS", (5_000, 3_000))  # A crash after 16 requests has no short trace.
     found = report(*counter(after_a_restart, **LATE_CRASH))
     first, *others = found["failures"]
     assert "ZeroDivisionError" in first["violation"]

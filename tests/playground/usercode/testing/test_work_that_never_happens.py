@@ -11,6 +11,7 @@ from playground.cli.main import _main
 from playground.usercode.hosts.maelstrom import hosting
 from playground.usercode.testing import coverage, options
 from playground.usercode.testing.preparation import prepare
+from playground.usercode.testing.programs import dry_run
 from playground.usercode.testing.search import Examination
 
 PROPERTIES = coverage.OF_CONDUCT | coverage.OF_DATA
@@ -123,7 +124,8 @@ PRINT = "print('stored', r.value)"
 SINK, STRICT_SINK = stage("clean", PRINT), stage("clean", f"assert b'!' in r.value; {PRINT}")
 RELAY = stage("raw", "send('clean', r.value + b'!')")
 TWO_RELAYS = stage("raw", "send('half', r.value)"), stage("half", "send('clean', r.value + b'!')")
-LATE_RELAY = stage("raw", "import time; time.sleep(15); send('clean', r.value)")
+LATE_RELAY = stage("raw", "import time; time.sleep(6); send('clean', r.value)")
+"""Its first record comes 2 s after the dry run would have ended, if every stage had got one."""
 REQUEUE = stage("raw", f"{PRINT} if b'!' in r.value else send('raw', r.value + b'!')")
 
 
@@ -142,16 +144,25 @@ REQUEUE = stage("raw", f"{PRINT} if b'!' in r.value else send('raw', r.value + b
             ((LATE_RELAY, SINK), ("raw",), {"raw"}, []),
             ((REQUEUE, SINK), (), {"raw", "clean"}, []),
             ((SINK, stage("clean-dlq", PRINT)), ("clean",), {"clean"}, []),
-            ((SINK,) * 4, (), {"clean"}, []),
         ],
     ),
 )
-def test_a_pipeline_is_fed_at_its_start_and_every_stage_must_get_records(sources, given, fed, doubts):
+def test_a_pipeline_is_fed_at_its_start_and_every_stage_must_get_records(monkeypatch, sources, given, fed, doubts):
+    monkeypatch.setattr(dry_run, "HORIZON", 10_000_000)  # Stages that get no record are watched until then.
     scripts = tuple(f"stage{number}.py" for number in range(len(sources)))
     for script, source in zip(scripts, sources, strict=True):
         Path(script).write_text(source)
-    plan = prepare(options.Options(programs=scripts, input=given), "programs").plan
+    plan = prepare(options.Options(programs=scripts, input=given, nodes=1, duration="1s"), "programs").plan
     assert ({*plan.setup.input}, [doubt.kind for doubt in plan.evidence.doubts]) == (fed, doubts)
+
+
+@pytest.mark.slow
+def test_a_consumer_that_is_left_without_a_partition_raises_no_doubt():
+    scripts = tuple(f"stage{number}.py" for number in range(4))
+    for script in scripts:
+        Path(script).write_text(SINK)
+    plan = prepare(options.Options(programs=scripts), "programs").plan
+    assert (plan.setup.input, plan.evidence.doubts) == (("clean",), ())
 
 
 # ---------------------------------------------------------------- holders in one program

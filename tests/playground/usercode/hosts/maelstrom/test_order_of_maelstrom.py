@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 from helpers.own_nodes import failures, scenario
-from helpers.programs import skip_shrinking
+from helpers.programs import skip_shortening, skip_shrinking
 from helpers.tiers import cases
 from msgspec.structs import replace
 
@@ -21,13 +21,13 @@ from playground.config.own_code import NodeOptions, node_options
 from playground.experiments.own_nodes import search_node
 from playground.runner.run import Run
 from playground.usercode.hosts.maelstrom import hosting
-from playground.usercode.hosts.maelstrom.search import searching
 from playground.usercode.hosts.maelstrom.search.clients import WRITE, Request
 from playground.usercode.hosts.maelstrom.search.cluster import Cluster
 from playground.usercode.hosts.maelstrom.search.guests import guests_of
 from playground.usercode.hosts.maelstrom.search.plan import Setting
 from playground.usercode.hosts.maelstrom.search.searching import plan_for
 from playground.usercode.testing.preparation import prepare_scenario
+from playground.usercode.testing.search import Examination
 
 pytestmark = pytest.mark.skipif(sys.platform == "win32", reason="nothing falls back to real time there")
 
@@ -242,7 +242,8 @@ def test_the_search_finds_a_program_that_relies_on_their_order_and_the_simulator
 )
 def test_a_write_to_a_service_that_is_overtaken_is_found_by_default(capsys, monkeypatch, effort, headline):
     skip_shrinking(monkeypatch)
-    monkeypatch.setattr(searching, "OF_A_PROGRAM", (2_000, 0))
+    skip_shortening(monkeypatch)
+    monkeypatch.setattr(Examination, "_look_without_faults", lambda self: None)
     assert _main(["test", "blind_counter.py", "--workload", "g-counter", *effort]) == 1
     assert headline in capsys.readouterr().out
 

@@ -7,6 +7,7 @@ from pathlib import Path
 
 import pytest
 from helpers.own_nodes import failures, scenario, subclass, verdict
+from helpers.programs import skip_shortening
 
 from playground.cli.main import _main
 from playground.cluster.session import Session
@@ -122,7 +123,8 @@ def test_a_fork_keeps_what_a_rule_remembers() -> None:
 
 
 @pytest.mark.slow
-def test_the_search_tells_the_snapshots_bug_under_the_name_of_its_rule() -> None:
+def test_the_search_tells_the_snapshots_bug_under_the_name_of_its_rule(monkeypatch: pytest.MonkeyPatch) -> None:
+    skip_shortening(monkeypatch)
     assert search_node(load(str(EXAMPLES / "snapshot.py")), 3_000).failure is None
     failure = search_node(load(str(EXAMPLES / "snapshot_no_channels.py")), 5_000).failure
     assert failure.check == "a-snapshot-has-all-the-money"
