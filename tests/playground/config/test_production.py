@@ -1,6 +1,7 @@
 """The cluster `production`: its clock, its rules for scripts, and what a report says that it assumed."""
 
 import pytest
+from helpers.cheap_runs import unhealed_result
 from msgspec.structs import replace
 
 from nodes.observation import Turn
@@ -161,8 +162,8 @@ def test_a_real_name_with_a_value_of_its_own_stands_only_for_the_default():
 @pytest.mark.slow
 def test_a_group_that_falls_behind_on_the_demo_cluster_blames_its_process_time():
     header = 'set services=["broker"]\nload 3\nwait 3s'
-    assert result_of(header).figures["broker"].unread.cause.endswith("(process_time: 40 ms)")
-    assert result_of(f"use production\n{header}").figures["broker"].unread_for < SECOND // 10
+    assert unhealed_result(script(header)).figures["broker"].unread.cause.endswith("(process_time: 40 ms)")
+    assert unhealed_result(script(f"use production\n{header}")).figures["broker"].unread_for < SECOND // 10
 
 
 def test_a_report_names_its_cluster_and_only_the_demo_points_to_production():

@@ -5,6 +5,7 @@ import shlex
 from pathlib import Path
 
 import pytest
+from helpers.cheap_runs import bare, unmeasured
 from helpers.releases import playground
 from helpers.tiers import cases
 from msgspec.structs import replace
@@ -105,7 +106,7 @@ def test_a_run_that_is_shorter_than_the_gap_still_has_a_fault(profile, seed):
     ],
 )
 def test_the_end_of_a_timed_fault_starts_only_what_that_fault_has_halted(steps, runs):
-    run = Run.of(scenario_of(f"{KAFKA}{steps}\nwait 5s"))
+    run = Run.of(bare(scenario_of(f"{KAFKA}{steps}\nwait 5s")))
     run.play_to(5 * SECOND)
     assert ("broker" in run.session.world.node("n2").machines) == runs
 
@@ -141,7 +142,7 @@ def test_the_time_to_notice_a_failure_does_not_lengthen_the_head_start(setting):
 )
 def test_a_cluster_with_long_timeouts_is_ready_at_time_0(service, settings):
     script = KAFKA.replace("broker", service) + f"wait 1ms\nexpect health({service}) == ok\nwait 1s"
-    assert Run.of(scenario_of(script, *settings)).play().result().verdict == "pass"
+    assert Run.of(unmeasured(scenario_of(script, *settings))).play().result().verdict == "pass"
 
 
 @pytest.mark.slow

@@ -259,6 +259,6 @@ def test_a_run_that_ends_with_a_backlog_gets_the_time_to_work_it_off():
 def failing(steps, seed):
     lines = tuple(Line(number, parse_step(text)) for number, text in enumerate(steps.strip().splitlines(), 1))
     scenario = read_scenario('title = "A tour"\nsteps = "wait 1s"', "tour", "tour")
-    run = Run(replace(scenario, spec=showcase(), lines=lines), seed)
+    run = Run(replace(scenario, spec=showcase(), lines=lines, is_measured=False), seed)
     deque(run.go_on(), maxlen=0)
     return [(each.name, each.detail) for each in run.result().checks if each.verdict != "pass"]

@@ -1,9 +1,9 @@
 """Zones: who is in which, what the selector and the network make of that, and where replicas go."""
 
 import pytest
-from helpers.measured import scenario_of, script
+from helpers.cheap_runs import bare, cheap_run, unhealed_result
+from helpers.measured import scenario_of
 from helpers.releases import playground
-from helpers.scripted import script_run
 
 from algorithms.zoning import zone_in
 from nodes.faults import Constant
@@ -128,7 +128,8 @@ def zones_of_replicas(run):
 @pytest.mark.slow
 @pytest.mark.parametrize("zones", [IN_PAIRS, 'broker.racks=["a","a","b","b","c","c"]'])
 def test_partitions_stay_in_three_zones_when_a_broker_comes_and_another_goes(zones):
-    run = script_run(f"set nodes=6; set {zones}; add node; wait 2s; remove node n3; wait 2s")
+    steps = "add node; wait 2s; remove node n3; wait 2s"
+    run = cheap_run(f'set services=["broker"]; set nodes=6; set {zones}; {steps}', bare)
     run.play_to(5 * SECOND)
     counts, racks = zones_of_replicas(run)
     assert (counts, racks["n7"]) == ({3}, "a")
@@ -147,10 +148,10 @@ def test_the_loss_of_a_zone_stops_exactly_the_partitions_that_had_two_replicas_i
     """With min.insync.replicas=2 of three replicas. Spread over three zones, none has two in one."""
     for is_aware in ("true", "false"):
         text = f'set services=["broker"]\nset nodes=6\nset {IN_PAIRS}\nset zone_aware={is_aware}\nkill zone a\nwait 3s'
-        before = Run(scenario_of(text))
+        before = Run(bare(scenario_of(text)))
         before.play_to(SECOND - 1)
         partitions = lookup.newest_image(before.session.world, "broker").of_topic("orders")
         doomed = [each for each in partitions if {"n1", "n2"} <= set(each.replicas)]
-        outage = script(text)[1].figures["broker"].outage
+        outage = unhealed_result(scenario_of(text)).figures["broker"].outage
         assert (len(outage.shards) if outage.is_open else 0) == len(doomed)
         assert bool(doomed) == (is_aware == "false")

@@ -5,7 +5,7 @@ from random import Random
 from statistics import mean, pstdev
 
 import pytest
-from helpers.scripted import script_run
+from helpers.cheap_runs import cheap_run, lean, to_last_step
 from helpers.tiers import cases
 
 from algorithms.broker.storage import LOG
@@ -17,14 +17,12 @@ RING = 'set services=["ring"]; '
 BROKER = 'set services=["broker"]; '
 
 
-def to_last_step(run):
-    while (at := run.script.next_at()) is not None:
-        run.play_to(at)
-    return run
+def lean_run(steps, seed=1):
+    return cheap_run(steps, lean, seed)
 
 
 def figures_of(steps, seed=1):
-    (figures,) = to_last_step(script_run(steps, seed)).figures().values()
+    (figures,) = to_last_step(lean_run(steps, seed)).figures().values()
     return figures
 
 
@@ -58,11 +56,10 @@ def drawn_change(seed):
 @pytest.mark.parametrize("seed", cases(slow=[1, 2], long=range(3, 16)))
 def test_a_move_under_a_fault_is_what_the_disks_show(service, seed):
     steps = f'set services=["{service}"]; {drawn_change(seed)}'
-    early = script_run(steps, seed)
-    early.play_to(1400 * MS)
-    run = to_last_step(script_run(steps, seed))
-    before = on_disks(early, service)
-    after = on_disks(run, service)
+    run = lean_run(steps, seed)
+    run.play_to(1400 * MS)
+    before = on_disks(run, service)
+    after = on_disks(to_last_step(run), service)
     counts = Counter(name for name, _ in after)
     figures = run.figures()[service]
     assert after != before
@@ -72,7 +69,7 @@ def test_a_move_under_a_fault_is_what_the_disks_show(service, seed):
 
 
 def test_a_move_that_has_not_ended_counts_only_what_has_arrived():
-    run = to_last_step(script_run(RING + "set ring.remove_dead_after=0; add node; wait 400ms; kill n6; wait 1s"))
+    run = to_last_step(lean_run(RING + "set ring.remove_dead_after=0; add node; wait 400ms; kill n6; wait 1s"))
     figures = run.figures()["ring"]
     (move,) = figures.moves
     assert 0 < move.moved == sum(name == "n6" for name, _ in on_disks(run, "ring")) < move.gained["n6"]
@@ -81,7 +78,7 @@ def test_a_move_that_has_not_ended_counts_only_what_has_arrived():
 
 @pytest.mark.parametrize("service", ["ring", "broker"])
 def test_what_a_dead_node_holds_is_under_replicated_from_the_kill_to_the_last_step(service):
-    run = to_last_step(script_run(f'set services=["{service}"]; kill n2; wait 1200ms'))
+    run = to_last_step(lean_run(f'set services=["{service}"]; kill n2; wait 1200ms'))
     held = sum(name == "n2" for name, _ in on_disks(run, service))
     run.finish()
     figures = run.figures()[service]
@@ -97,7 +94,7 @@ def test_a_node_that_is_back_lacks_copies_until_its_disk_has_the_writes_that_it_
     (shortage,) = figures_of(steps).shortages
 
     def are_disks_alike(at):
-        run = script_run(steps)
+        run = lean_run(steps)
         run.play_to(at)
         cells = [cell for node in run.session.world.nodes.values() for cell in node.disk.saved("ring").cells]
         keys = {(cell.name, cell.value) for cell in cells if cell.name.startswith("key/")}
@@ -111,7 +108,7 @@ def test_a_node_that_is_back_lacks_copies_until_its_disk_has_the_writes_that_it_
 @pytest.mark.slow
 @pytest.mark.parametrize("change", ["wait 1s", "add node", "remove node n3"])
 def test_nothing_is_under_replicated_without_a_fault(change):
-    figures = to_last_step(script_run(change)).figures()
+    figures = to_last_step(lean_run(change)).figures()
     assert figures["ring"].under_replicated_for == figures["broker"].under_replicated_for == 0
 
 
@@ -149,7 +146,7 @@ def test_a_join_moves_one_share_on_a_ring_and_all_others_with_hash_mod_n(seed, n
 def test_the_spread_falls_with_the_root_of_the_tokens(tokens):
     counts = []
     for seed in range(6):
-        run = script_run(hashed_ring(seed, 12, tokens) + "wait 1s")
+        run = lean_run(hashed_ring(seed, 12, tokens) + "wait 1s")
         run.play_to(MS)
         counts += run.figures()["ring"].spread.counts.values()
     assert pstdev(counts) / mean(counts) == pytest.approx(tokens**-0.5, rel=0.3)

@@ -4,6 +4,7 @@ from functools import cache
 
 import pytest
 from helpers.call_order import calls
+from helpers.cheap_runs import lean, to_last_step, unmeasured
 from helpers.counted_work import work, work_by_file
 from helpers.measured import SECOND, scenario_of
 
@@ -48,7 +49,7 @@ def cluster(partitions):
 
 
 def work_of_run(partitions, steps):
-    return work_by_file(Run(scenario_of(broker_script(partitions, steps)), 1).play)
+    return work_by_file(Run(unmeasured(scenario_of(broker_script(partitions, steps))), 1).play)
 
 
 # ---------------------------------------------------------------- meters
@@ -78,7 +79,7 @@ def test_a_further_client_with_the_same_obstacles_costs_the_same_for_any_number_
 @pytest.mark.parametrize("steps", ["wait 2s", "wait 1s\npause c1 c2\nwait 2s"], ids=["caught up", "lagging"])
 def test_a_sample_of_lag_skips_the_partitions_that_have_not_changed(steps):
     def cost(partitions):
-        run = after_steps(broker_script(partitions, steps))
+        run = to_last_step(Run(lean(scenario_of(broker_script(partitions, steps))), 1))
         backlog = run.services["broker"].meter.backlog
         producer = next(name for name in run.session.spec.clients if name not in ("c1", "c2"))
         answer = Turn(run.session.world.now, producer, "broker", TimerFired("nothing"), (Answer(0, Ok(None)),))

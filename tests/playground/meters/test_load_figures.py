@@ -3,12 +3,12 @@
 import pickle
 
 import pytest
+from helpers.cheap_runs import failed_checks, replayed_digest, unhealed_result
 from helpers.drawn_overloads import SYSTEMS, drawn_overload
 from helpers.measured import SECOND, report, scenario_of, script
 from helpers.tiers import cases
 
 from playground.cluster.digest import Digest
-from playground.cluster.recording import load, save
 from playground.cluster.session import Session
 from playground.health.gauges import Gauge
 from playground.meters.load import OverloadWatch
@@ -22,15 +22,26 @@ WRITES = 3 / 4
 """The share of writes among the requests to Raft and Paxos."""
 
 
-def result_of(service, steps, *settings, seed=1):
+def text_of(service, steps, *settings):
     header = [f"set {setting}" for setting in (f'services=["{service}"]', "capacity=100", *settings)]
-    _, result = script("\n".join((*header, steps)), seed=seed)
+    return "\n".join((*header, steps))
+
+
+def result_of(service, steps, *settings, seed=1):
+    _, result = script(text_of(service, steps, *settings), seed=seed)
     assert result.outcome == "pass"
     return result
 
 
+def at_last_step(service, steps, *settings, seed=1):
+    """The result for a test that reads figures, and no report."""
+    result = unhealed_result(scenario_of(text_of(service, steps, *settings)), seed)
+    assert not failed_checks(result)
+    return result
+
+
 def figures_of(service, steps, *settings, seed=1):
-    return result_of(service, steps, *settings, seed=seed).figures[service]
+    return at_last_step(service, steps, *settings, seed=seed).figures[service]
 
 
 def window_of(result, since, until):
@@ -127,14 +138,14 @@ def test_latency_rises_with_the_load_and_chance_at_80_percent_is_no_overload(see
 @SEEDS
 def test_more_voters_make_an_overload_worse(seed):
     steps = "wait 4s\nadd 2 nodes\nraft: members n1 n2 n3 n4 n5\nwait 7s"
-    result = result_of("raft", steps, "nodes=3", "traffic=100", seed=seed)
+    result = at_last_step("raft", steps, "nodes=3", "traffic=100", seed=seed)
     assert window_of(result, 1, 4).served == pytest.approx(100 / (1 + WRITES * 2 * 0.2), rel=0.1)
     assert window_of(result, 7, 11).served < 1.05 * 100 / (1 + WRITES * 4 * 0.2)
 
 
 @SEEDS
 def test_more_brokers_serve_all_that_three_could_not(seed):
-    result = result_of("broker", "wait 3s\nadd 2 nodes\nwait 6s", "nodes=3", "traffic=100", seed=seed)
+    result = at_last_step("broker", "wait 3s\nadd 2 nodes\nwait 6s", "nodes=3", "traffic=100", seed=seed)
     assert window_of(result, 1, 3).served < 90
     assert window_of(result, 6, 9).served > 0.95 * window_of(result, 6, 9).asked
 
@@ -188,7 +199,7 @@ def test_a_log_waits_for_a_slow_leader_or_majority_but_not_for_one_follower(serv
 @SEEDS
 def test_a_slow_replica_delays_kafka_and_not_the_ring(seed):
     steps = "wait 1s\ncapacity n2 15\nwait 5s"
-    ring, broker = (result_of(service, steps, "traffic=40", seed=seed) for service in ("ring", "broker"))
+    ring, broker = (at_last_step(service, steps, "traffic=40", seed=seed) for service in ("ring", "broker"))
     assert window_of(ring, 3, 6).latency < 2 * window_of(ring, 0, 1).latency
     assert window_of(broker, 3, 6).latency > 4 * window_of(broker, 0, 1).latency
 
@@ -254,7 +265,7 @@ def test_overload_and_faults_raise_no_false_alarm_and_their_run_replays(seed):
     result = run.with_overview(run.result())
     assert result.outcome == "pass"
     assert "highest utilization" in report(result)
-    assert played(load(save(run.recording), "run.json")).digest == run.digest
+    assert replayed_digest(run.recording) == run.digest
 
 
 @pytest.mark.slow

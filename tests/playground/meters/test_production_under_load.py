@@ -1,12 +1,14 @@
 """Under load, the systems of `production` do the work that theory and their real counterparts' rules predict."""
 
+from itertools import product
+
 import pytest
+from helpers.cheap_runs import failed_checks, replayed_digest, unhealed_result
 from helpers.drawn_overloads import drawn_production_load
-from helpers.measured import SECOND, report, scenario_of, script
+from helpers.measured import SECOND, report, scenario_of
 from helpers.tiers import cases
 
 from nodes.work import PASSING_ON
-from playground.cluster.recording import load, save
 from playground.record.run_record import STEPS
 from playground.report.headline import broken_checks, headline
 from playground.runner.run import played
@@ -16,8 +18,8 @@ SEEDS = pytest.mark.parametrize("seed", cases(slow=[1], long=[2, 3]))
 
 def result_of(system, steps, *settings, seed=1):
     header = [f"set {setting}" for setting in (f'services=["{system}"]', *settings)]
-    _, result = script("\n".join(("use production", *header, steps)), seed=seed)
-    assert result.outcome == "pass"
+    result = unhealed_result(scenario_of("\n".join(("use production", *header, steps))), seed)
+    assert not failed_checks(result)
     return result
 
 
@@ -38,7 +40,7 @@ def window_of(result, since, until):
 # ---------------------------------------------------------------- saturation points
 
 
-@SEEDS
+@pytest.mark.parametrize(("requests", "seed"), cases(slow=[(400, 1)], long=[(1_500, seed) for seed in (1, 2, 3)]))
 @pytest.mark.parametrize(
     ("system", "settings", "work"),
     [
@@ -51,11 +53,11 @@ def window_of(result, since, until):
         ("etcd", "nodes=3 workload.put=0", (1 + 2 * PASSING_ON) / 3),  # It confirms the others' read indexes.
     ],
 )
-def test_the_saturation_point_matches_theory_at_any_capacity(system, settings, work, seed):
+def test_the_saturation_point_matches_theory_at_any_capacity(system, settings, work, requests, seed):
     ceilings = []
     for capacity in (50, 500):
         traffic = round(0.6 * capacity / work)
-        steps = f"wait {1_500_000 // traffic}ms"
+        steps = f"wait {1_000 * requests // traffic}ms"
         figures = figures_of(system, steps, f"capacity={capacity}", f"traffic={traffic}", *settings.split(), seed=seed)
         ceilings.append(figures.ceiling / capacity)
     assert ceilings == pytest.approx([1 / work] * 2, rel=0.15)
@@ -111,7 +113,7 @@ def test_cassandra_steers_reads_away_from_a_slow_replica(seed):
 )
 def test_data_moves_no_faster_than_the_capacity_and_the_throttle_allow(system, steps, settings, throttle, seed):
     load = ("capacity=50", "traffic=20", f"transfer_throttle={throttle}")
-    result = result_of(system, f"{steps}\nwait 25s", *load, settings, seed=seed)
+    result = result_of(system, f"{steps}\nwait {18 if throttle else 8}s", *load, settings, seed=seed)
     figures = figures_in(result)
     if system == "cassandra":
         replicas = sum(move.moved for move in figures.moves)  # All arrive at one node, or leave one.
@@ -125,16 +127,22 @@ def test_data_moves_no_faster_than_the_capacity_and_the_throttle_allow(system, s
     assert (figures.failed, figures.longest_outage) == (0, 0)
 
 
-@SEEDS
-@pytest.mark.parametrize("system", ["cassandra", "kafka", "etcd"])
-def test_a_restarted_server_pays_for_the_writes_that_it_missed(system, seed):
+@pytest.mark.parametrize(
+    ("system", "absence", "seed"),
+    cases(
+        slow=[("cassandra", 10, 1), ("kafka", 10, 1), ("etcd", 30, 1)],  # etcd does some extra work at any length.
+        long=[*product(["cassandra", "kafka"], [30], [1, 2, 3]), *product(["etcd"], [30], [2, 3])],
+    ),
+)
+def test_a_restarted_server_pays_for_the_writes_that_it_missed(system, absence, seed):
     load = ["nodes=3", "capacity=60", "traffic=20"]
     if system != "kafka":
         load += ["workload.get=0", "workload.keys=10000"]  # Hints for the same key would be merged.
-    result = result_of(system, "wait 1s\nshut down n2\nwait 30s\nrestart n2\nwait 40s", *load, seed=seed)
-    window = window_of(result, 31, 71)
-    work = window.transfers["n2"] / 100 * 60 * 40
-    assert work == pytest.approx(20 * 30 * PASSING_ON, rel=0.2)
+    back_at, watched = 1 + absence, absence + 10
+    result = result_of(system, f"at 1s shut down n2\nat {back_at}s restart n2\nwait {watched}s", *load, seed=seed)
+    window = window_of(result, back_at, back_at + watched)
+    work = window.transfers["n2"] / 100 * 60 * watched
+    assert work == pytest.approx(20 * absence * PASSING_ON, rel=0.2)
 
 
 @pytest.mark.slow
@@ -181,7 +189,7 @@ def test_an_overloaded_server_sheds_what_it_cannot_serve(seed):
 @SEEDS
 @pytest.mark.parametrize(("system", "fault"), [("etcd", "kill leader"), ("cassandra", "pause n2")])
 def test_retries_hide_a_failover_and_count_as_one_request(system, fault, seed):
-    steps = f"wait 1s\n{fault}\nwait 15s\nload 0.001\nwait 30s"
+    steps = f"wait 1s\n{fault}\nwait 6s\nload 0.001\nwait 30s"
     settings = ("traffic=30", "consistency=ONE") if system == "cassandra" else ("traffic=30",)
     once = figures_of(system, steps, *settings, seed=seed)
     retried = figures_of(system, steps, *settings, "retries=5", seed=seed)
@@ -230,7 +238,7 @@ def test_a_result_that_depends_on_an_omission_of_the_model_says_so(system, setti
     assert not is_stated()
 
 
-@pytest.mark.parametrize("seed", cases(slow=range(6), long=range(6, 40)))
+@pytest.mark.parametrize("seed", cases(slow=[0, 2, 4], long=[1, 3, *range(5, 40)]))
 def test_load_faults_and_membership_changes_raise_no_false_alarm_and_replay(seed):
     run = played(scenario_of(drawn_production_load(seed)))
     result = run.with_overview(run.result())
@@ -239,4 +247,4 @@ def test_load_faults_and_membership_changes_raise_no_false_alarm_and_replay(seed
         (failed,) = (check for check in result.checks if check.name == STEPS)
         assert "decommission of n4 has failed" in failed.detail
     assert "highest utilization" in report(result)
-    assert played(load(save(run.recording), "run.json")).digest == run.digest
+    assert replayed_digest(run.recording) == run.digest

@@ -3,7 +3,8 @@
 from types import SimpleNamespace
 
 import pytest
-from helpers.measured import MS, script, turn
+from helpers.cheap_runs import unhealed_result
+from helpers.measured import MS, scenario_of, turn
 
 from algorithms.machine import Save
 from algorithms.placement.ring import Member
@@ -65,7 +66,7 @@ def test_the_changes_of_leaders_of_all_shards_are_added_up():
     ],
 )
 def test_the_leader_changes_are_those_that_the_moves_list(steps):
-    _, result = script(f'set services=["broker"]; {steps}'.replace("; ", "\n"), seed=None)
+    result = unhealed_result(scenario_of(f'set services=["broker"]; {steps}'.replace("; ", "\n")))
     figures = result.figures["broker"]
     handovers = [handover for move in figures.moves if move.kind is Held.LEADERS for handover in move.hand_overs]
     assert figures.recovery["leader-changes"] == sum(it.new not in ("", it.old) for it in handovers) > 0

@@ -4,6 +4,7 @@ Each runs one service under two clients. The fault comes at 1 s.
 """
 
 import pytest
+from helpers.cheap_runs import lean
 from helpers.measured import MS, SECOND, figures_after, scenario_of, script, toml_scenario
 
 from playground.record.words.sentences import sentences_of
@@ -53,7 +54,7 @@ RAFT = '[cluster]\nservices = ["raft"]\nclients = 2\n[workload.raft]\nstart = "5
 
 
 def experiment(steps, rest):
-    (figures,) = figures_after(toml_scenario(f"wait 1s\n{steps}\n", rest)).values()
+    (figures,) = figures_after(lean(toml_scenario(f"wait 1s\n{steps}\n", rest))).values()
     return figures
 
 
@@ -208,7 +209,7 @@ def test_a_client_that_is_cut_off_is_no_outage_of_any_service():
 def test_a_fault_that_lasts_five_times_as_long_never_shortens_the_outage(seed):
     faults = ("kill minority", "kill majority", "partition minority | majority", "pause any 2 of all")
     steps = (f"wait 600ms\n{faults[seed]}\nwait {time}ms\ncalm\nwait 1500ms" for time in (400, 2000))
-    short, long = (figures_after(scenario_of(each, "ring.sloppy_quorum=false"), seed) for each in steps)
+    short, long = (figures_after(lean(scenario_of(each, "ring.sloppy_quorum=false")), seed) for each in steps)
     for service, figures in long.items():
         assert figures.longest_outage >= short[service].longest_outage, service
     assert max(figures.longest_outage for figures in long.values()) >= 1700 * MS

@@ -4,12 +4,13 @@ import shlex
 
 import pytest
 from helpers import measured
+from helpers.cheap_runs import lean, to_last_step
 from helpers.releases import playground
 from msgspec.structs import replace
 
 from playground.report.document import assumption_list
 from playground.runner import assumptions
-from playground.runner.run import played
+from playground.runner.run import Run, played
 from playground.scripts.files.scenario import read_scenario, script_scenario
 from playground.scripts.files.what_if import edited
 from playground.systems.raft.production import PRODUCTION
@@ -26,8 +27,15 @@ def text_of(script):
     return f"use production; {script}; wait 3s".replace("; ", "\n")
 
 
+def unhealed_result(scenario):
+    """The assumptions are complete as soon as the final healing has begun."""
+    running = to_last_step(Run(lean(scenario)))
+    next(running.settle(), None)
+    return running.result()
+
+
 def run(script, options=""):
-    return played(edited(script_scenario(text_of(script), "test", "test"), shlex.split(options)[1::2])).result()
+    return unhealed_result(edited(script_scenario(text_of(script), "test", "test"), shlex.split(options)[1::2]))
 
 
 def said(result):
@@ -108,6 +116,14 @@ def test_the_advice_reverses_an_answer_that_the_assumption_has_decided(script, t
 
 
 @pytest.mark.slow
+def test_the_final_healing_changes_no_assumption():
+    """The producers time out during the healing, because their topic stays deleted."""
+    script = KAFKA + "set auto.create.topics.enable=false; set enable.auto.commit=false; topic delete orders"
+    healed = played(script_scenario(text_of(script), "test", "test")).result()
+    assert healed.assumptions == run(script).assumptions != ()
+
+
+@pytest.mark.slow
 def test_a_measured_start_makes_two_absences_overlap():
     script = CASSANDRA + "restart n1; wait 1s; kill n2"
     result = run(script)
@@ -152,7 +168,7 @@ def test_a_value_in_a_toml_file_counts_as_stated():
     [
         ("pause n2", ""),
         ("pause n2", "--compare pre-vote=true,false --seeds 1 --jobs 1"),
-        ("wait 1ms", "--each-fault --jobs 1"),
+        ("set traffic=2; wait 1ms", "--each-fault --jobs 1"),
     ],
 )
 def test_every_form_of_an_answer_says_an_assumption(steps, options, tmp_path):
@@ -213,4 +229,4 @@ def test_a_change_that_is_rejected_for_lack_of_a_quorum_offers_the_forced_recove
 )
 def test_every_cluster_warns_that_more_partitions_move_keys(cluster, command, moves_keys):
     text = f'use {cluster}\nset services=["broker"]\nset partitions=3\nwait 1s\n{command}\nwait 200ms'
-    assert ("key-order" in said(played(script_scenario(text, "test", "test")).result())) == moves_keys
+    assert ("key-order" in said(unhealed_result(script_scenario(text, "test", "test")))) == moves_keys

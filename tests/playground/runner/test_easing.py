@@ -1,14 +1,13 @@
 """Neither a fault that has ended nor a heavy load makes the final checks fail a healthy cluster."""
 
 import pytest
+from helpers.cheap_runs import bare, cheap_run, replayed_digest, unmeasured
 from helpers.drawn_scripts import slowing_script
 from helpers.scripted import broken, script_run
 from helpers.tiers import cases
 
 from algorithms.balancer.worker import Worker
-from playground.cluster.recording import read, save
 from playground.runner import settling
-from playground.runner.run import played
 
 SECOND = 1_000_000
 OVERLOADED_BALANCER = 'set services=["balancer"]; set workload.rate=30; wait 2s'
@@ -35,10 +34,10 @@ def loads_of(run):
     ],
 )
 def test_a_healthy_cluster_passes_and_its_recording_replays(steps):
-    run = script_run(steps).play()
+    run = cheap_run(steps, unmeasured).play()
     result = run.result()
     assert broken(result) == []
-    assert played(read(save(run.recording), "saved").recording).digest == result.digest
+    assert replayed_digest(run.recording) == result.digest
 
 
 @pytest.mark.slow
@@ -50,14 +49,14 @@ def test_a_load_that_a_service_copes_with_is_not_eased():
 def test_a_worker_that_stops_working_fails_under_a_light_load_too(monkeypatch):
     finish = Worker._finish
     monkeypatch.setattr(Worker, "_finish", lambda worker: finish(worker)[:1])  # It never begins the next job.
-    result = script_run(OVERLOADED_BALANCER).play().result()
+    result = cheap_run(OVERLOADED_BALANCER, bare).play().result()
     assert [check.verdict for check in result.checks if check.name == "liveness"] == ["fail"]
 
 
 @pytest.mark.slow
 def test_a_backlog_that_needs_longer_than_the_check_waits_is_undecided(monkeypatch):
     monkeypatch.setattr(settling, "LONGEST_EXTENSION", SECOND)
-    assert script_run(OVERLOADED_BALANCER).play().result().outcome == "undecided"
+    assert cheap_run(OVERLOADED_BALANCER, bare).play().result().outcome == "undecided"
 
 
 def test_clients_resume_their_rate_when_a_low_load_ends():
@@ -67,7 +66,7 @@ def test_clients_resume_their_rate_when_a_low_load_ends():
     assert len(sent) == pytest.approx(2 * 10 * 2, rel=0.25)  # Two clients send ten a second, for two seconds.
 
 
-@pytest.mark.parametrize("seed", cases(slow=[0, 1, 2, 3, 5, 7], long=[4, 6, *range(8, 48)]))
+@pytest.mark.parametrize("seed", cases(slow=[0, 1, 2, 3, 5], long=[4, *range(6, 48)]))
 def test_drawn_faults_that_slow_a_cluster_down_raise_no_false_alarm(seed):
     script = slowing_script(seed)
     result = script_run(script, seed).play().result()

@@ -1,6 +1,7 @@
 """The final healing waits while data moves or a timeout runs, but not for a stall and not for ever."""
 
 import pytest
+from helpers.cheap_runs import bare, cheap_run, lean, unmeasured
 from helpers.scripted import broken, script_run
 
 from algorithms.ring import handoff, range_transfer
@@ -13,6 +14,10 @@ from playground.systems.broker.system import SYSTEM as BROKER
 SECOND = 1_000_000
 SLOW_JOIN = "set expect.settle=2s; set ring.transfer_rate=400; ring: add node n6; wait 100ms"
 """The healing begins at 1.1 s, and n6 needs more than 2 s for its keys."""
+
+
+def checked(steps, saving=unmeasured):
+    return cheap_run(steps, saving).play().result()
 
 
 def test_only_a_new_low_of_a_backlog_puts_the_deadline_off():
@@ -33,7 +38,7 @@ def test_endless_progress_gains_a_bounded_time():
 
 @pytest.mark.slow
 def test_a_slow_join_is_awaited():
-    result = script_run(SLOW_JOIN).play().result()
+    result = checked(SLOW_JOIN)
     assert broken(result) == []
     assert result.virtual_time > 3_100_000
 
@@ -41,7 +46,7 @@ def test_a_slow_join_is_awaited():
 @pytest.mark.slow
 def test_a_join_that_outlasts_the_bound_does_not_pass(monkeypatch):
     monkeypatch.setattr(settling, "LONGEST_EXTENSION", SECOND // 2)
-    result = script_run(SLOW_JOIN).play().result()
+    result = checked(SLOW_JOIN)
     assert "liveness" in broken(result)
     assert 3_600_000 <= result.virtual_time < 4 * SECOND  # The consumers' backlog adds a little to `settle`.
 
@@ -50,7 +55,7 @@ def test_a_join_that_outlasts_the_bound_does_not_pass(monkeypatch):
 def test_a_join_that_stalls_fails(monkeypatch):
     """The planted bug: the new node gets all its keys, and never says so."""
     monkeypatch.setattr(range_transfer, "_report", lambda state, moving: state.set_timer("moving", SECOND))
-    result = script_run(SLOW_JOIN).play().result()
+    result = checked(SLOW_JOIN)
     (liveness,) = (check for check in result.checks if check.name == "liveness")
     assert liveness.verdict == "fail"
     assert "ranges are still moving" in liveness.detail
@@ -64,9 +69,9 @@ def test_a_replica_that_catches_up_slowly_is_awaited(monkeypatch):
         'set broker.retention_bytes=0; set network.latency="20ms"; set workload.broker.rate=30; kill n2; wait 10s'
     )
     monkeypatch.setattr(type(BROKER.checking), "repair_time", lambda *_: 0)
-    assert "liveness" not in broken(script_run(steps).play().result())
+    assert "liveness" not in broken(checked(steps, lean))
     monkeypatch.setattr(type(BROKER.checking), "backlog", lambda *_: {})
-    (liveness,) = (check for check in script_run(steps).play().result().checks if check.name == "liveness")
+    (liveness,) = (check for check in checked(steps, bare).checks if check.name == "liveness")
     assert "replicas in sync" in liveness.detail
 
 
@@ -110,26 +115,26 @@ ENDLESS_HINTS = "set ring.sloppy_quorum=false; set ring.replica_timeout=1ms; set
 @pytest.mark.slow
 @pytest.mark.parametrize("services", ['["ring"]', '["ring","broker"]'])
 def test_hints_of_healthy_writes_fail_no_ring_whatever_runs_beside_it(services):
-    assert broken(script_run(f"set services={services}; {ENDLESS_HINTS}").play().result()) == []
+    assert broken(checked(f"set services={services}; {ENDLESS_HINTS}")) == []
 
 
 @pytest.mark.slow
 def test_only_the_hints_from_before_the_overtime_must_be_delivered(monkeypatch):
     monkeypatch.setattr(easing, "_set_load", lambda session, factor: None)
     monkeypatch.setattr(easing, "is_noticeable", lambda session, service: False)
-    assert broken(script_run(f'set services=["ring"]; {ENDLESS_HINTS}').play().result()) == []
+    assert broken(checked(f'set services=["ring"]; {ENDLESS_HINTS}')) == []
 
 
 @pytest.mark.slow
 def test_without_anti_entropy_replicas_may_differ_until_their_hints_are_due():
     steps = 'set services=["ring"]; set ring.anti_entropy=false; set ring.hint_interval=30s; kill n2; wait 1s'
-    assert broken(script_run(steps).play().result()) == []
+    assert broken(checked(steps)) == []
 
 
 @pytest.mark.slow
 def test_hints_that_are_never_delivered_fail_after_the_overtime_too(monkeypatch):
     monkeypatch.setattr(handoff, "_send_if_due", lambda state, target: None)
-    assert "liveness" in broken(script_run(f'set services=["ring"]; {ENDLESS_HINTS}').play().result())
+    assert "liveness" in broken(checked(f'set services=["ring"]; {ENDLESS_HINTS}'))
 
 
 @pytest.mark.slow
@@ -148,5 +153,5 @@ def test_a_long_timeout_is_awaited_unless_the_script_demands_a_quick_recovery(se
     service = settings.partition(".")[0]
     cluster = f'set services=["{service}"]; set nodes=3; set workload.rate=3; set {settings}'
     steps = f"{cluster}; at 1500ms isolate n1; isolate n2; wait 2s"
-    assert "liveness" not in broken(script_run(steps).play().result())
-    assert "liveness" in broken(script_run(f"set expect.settle=4s; {steps}").play().result())
+    assert "liveness" not in broken(checked(steps, bare))
+    assert "liveness" in broken(checked(f"set expect.settle=4s; {steps}", bare))

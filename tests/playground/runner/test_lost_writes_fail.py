@@ -22,7 +22,8 @@ from playground.system_api.planted_bugs.catalogue import with_bug
 BROKER = 'set services=["broker"]\n'
 # An isolated leader acknowledges records with acks=1, and truncates them when it rejoins.
 ISOLATION = "wait 500ms\nisolate partition-leader(orders/0) for 1.2s\nwait 500ms\n"
-ACKS_1 = f"{BROKER}set acks=1\n{ISOLATION}"
+THREE_BROKERS = f"{BROKER}set nodes=3\n"
+ACKS_1 = f"{THREE_BROKERS}set acks=1\n{ISOLATION}"
 RING = 'set services=["ring"]\n'
 LOSSES = {
     "acks": (ACKS_1, "lost-write"),
@@ -75,7 +76,7 @@ def test_a_loss_fails_until_the_suggested_line_is_added(name):
 
 @pytest.mark.slow
 def test_the_suggested_setting_prevents_the_loss():
-    script = f"{BROKER}set topic.orders.acks=1\n{ISOLATION}"
+    script = f"{THREE_BROKERS}set topic.orders.acks=1\n{ISOLATION}"
     (finding,) = result_of(script).by_design
     assert "acks=1" in finding.explanation
     assert command("run", script, "--set", finding.prevention).code == 0
@@ -101,7 +102,7 @@ def test_a_step_accepts_the_loss_that_it_requires_or_permits(step, passes):
 @pytest.mark.slow
 @pytest.mark.parametrize("early_step", ["expect lost-writes() == 0", "expect lost-writes() <= 1"])
 def test_a_limit_that_held_before_the_loss_does_not_accept_it(early_step):
-    assert failed(result_of(f"{BROKER}set acks=1\nwait 500ms\n{early_step}\n{ISOLATION}")) == ["lost-write"]
+    assert failed(result_of(f"{THREE_BROKERS}set acks=1\nwait 500ms\n{early_step}\n{ISOLATION}")) == ["lost-write"]
 
 
 @pytest.mark.slow
@@ -124,7 +125,7 @@ def test_every_command_that_gives_a_verdict_fails_the_loss():
 @pytest.mark.slow
 @pytest.mark.parametrize("options", [[], ["--use", "side-by-side"], ["--seeds", 1, "--jobs", 1]])
 def test_an_option_accepts_the_loss(options):
-    ran = command("run", BROKER + ISOLATION, "--set", "expect.may_fail=lost-write", "--set", "acks=1", *options)
+    ran = command("run", THREE_BROKERS + ISOLATION, "--set", "expect.may_fail=lost-write", "--set", "acks=1", *options)
     assert (ran.code, ran.out[0]) == (0, "!"), ran.both
 
 
@@ -158,14 +159,14 @@ def test_the_page_of_a_recording_has_the_verdict_of_its_script(script, verdict):
 @pytest.mark.slow
 @pytest.mark.parametrize(("header", "code", "sign"), [("", 1, "✗"), ("set expect.may_fail=lost-write\n", 0, "!")])
 def test_a_comparison_tabulates_the_loss_and_fails_unless_it_is_accepted(header, code, sign):
-    ran = command("run", header + BROKER + ISOLATION, "--compare", "acks=1,all", "--seeds", 1, "--jobs", 1)
+    ran = command("run", header + THREE_BROKERS + ISOLATION, "--compare", "acks=1,all", "--seeds", 1, "--jobs", 1)
     assert (ran.code, ran.out[0]) == (code, sign), ran.both
     assert re.search(r"lost writes +[1-9]", ran.out)
 
 
 @pytest.mark.slow
 def test_junit_gives_each_configuration_the_verdict_of_a_single_run():
-    script = f"compare acks=1,all\n{BROKER}{ISOLATION}"
+    script = f"compare acks=1,all\n{THREE_BROKERS}{ISOLATION}"
     command("run", script, "--seeds", 1, "--jobs", 1, "--junit", "report.xml")
     failures = [int(suite.get("failures")) for suite in ElementTree.parse("report.xml").iter("testsuite")]
     assert failures == [command("run", script, "--set", f"acks={acks}").code for acks in ("1", "all")] == [1, 0]
@@ -173,7 +174,7 @@ def test_junit_gives_each_configuration_the_verdict_of_a_single_run():
 
 @pytest.mark.slow
 def test_diff_reports_a_loss_without_a_verdict():
-    ran = command("diff", BROKER + ISOLATION, "--set", "acks=1", "--seeds", 1, "--jobs", 1)
+    ran = command("diff", THREE_BROKERS + ISOLATION, "--set", "acks=1", "--seeds", 1, "--jobs", 1)
     assert re.search(r"lost writes +0 +[1-9]", ran.out), ran.both
     assert "may_fail" not in ran.out
     assert "✗" not in ran.out
@@ -205,13 +206,14 @@ def test_a_program_fails_the_loss_until_it_passes_the_suggested_argument():
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("path", ["saved.chaos", "saved.toml"])
 @pytest.mark.parametrize("acks", ["1", "all"])
-def test_a_saved_session_accepts_only_a_loss_that_it_has(path, acks):
-    recording = played(read_file(f"{BROKER}set acks={acks}\n{ISOLATION}", "test.chaos")).recording_before_settling
-    saved = read_file(as_file(recording, path), path)
-    assert saved.expect.may_fail == (("lost-write",) if acks == "1" else ())
-    assert played(saved).result().outcome == "pass"
+def test_a_saved_session_accepts_only_a_loss_that_it_has(acks):
+    script = f"{THREE_BROKERS}set acks={acks}\n{ISOLATION}"
+    recording = played(read_file(script, "test.chaos")).recording_before_settling
+    for path in ("saved.chaos", "saved.toml"):
+        saved = read_file(as_file(recording, path), path)
+        assert saved.expect.may_fail == (("lost-write",) if acks == "1" else ()), path
+        assert played(saved).result().outcome == "pass", path
 
 
 # ---------------------------------------------------------------- a weakness covers only its own topic

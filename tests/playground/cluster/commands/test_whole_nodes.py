@@ -1,7 +1,8 @@
 """In a script, a node is one machine: all its services shut down, and all let go of it."""
 
 import pytest
-from helpers.measured import flowing, script, toml
+from helpers.cheap_runs import unhealed_result
+from helpers.measured import flowing, scenario_of, script, toml
 from helpers.tiers import cases
 
 from nodes.faults import GRACE
@@ -43,7 +44,8 @@ def test_a_node_that_cannot_hand_over_is_killed_after_its_grace():
 @pytest.mark.slow
 @pytest.mark.parametrize("who", ["controller", "partition-leader(orders/0)"])
 def test_a_shutdown_spares_the_broker_the_session_timeout_that_a_kill_costs(who):
-    outages = [script(f"{BROKERS}{verb} {who}\n")[1].figures["broker"].longest_outage for verb in ("shut down", "kill")]
+    results = [unhealed_result(scenario_of(f"{BROKERS}{verb} {who}\n")) for verb in ("shut down", "kill")]
+    outages = [result.figures["broker"].longest_outage for result in results]
     assert outages[0] < 700_000 <= outages[1]
 
 

@@ -1,6 +1,9 @@
 """Steps that ask in the same moment share their work, and a later moment gets a new answer."""
 
+from itertools import product
+
 import pytest
+from helpers.cheap_runs import bare
 from helpers.counted_work import counted_calls
 from helpers.drawn_scripts import drawn_script, members_script
 from helpers.tiers import cases
@@ -59,10 +62,13 @@ def test_a_wait_for_health_does_not_describe_a_broker_that_is_plainly_missing():
     assert calls[BrokerState.status.fget] == 0
 
 
-@pytest.mark.parametrize("seed", cases(quick=[], slow=range(1, 5), long=range(5, 60)))
-@pytest.mark.parametrize("draw", [drawn_script, members_script])
+DRAWN = list(product([drawn_script, members_script], range(1, 60)))
+IN_CI = [(drawn_script, 1), (members_script, 4)]
+
+
+@pytest.mark.parametrize(("draw", "seed"), cases(slow=IN_CI, long=[case for case in DRAWN if case not in IN_CI]))
 def test_the_health_is_always_that_of_the_status(draw, seed):
-    run = run_of(draw(seed))
+    run = Run.of(bare(read_file(draw(seed), "steps.chaos")))
     healths = set()
     for now in range(0, 6_000_000, 5_000):
         run.play_to(now)

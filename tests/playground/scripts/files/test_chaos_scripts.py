@@ -210,7 +210,7 @@ def test_a_new_node_gets_keys_and_partitions_and_bridges_no_partition():
 
 @pytest.mark.slow
 def test_shrinking_keeps_the_lines_that_an_expectation_needs_to_fail(capsys):
-    found = script("wait 400ms\nkill n1\nlet a = n2\nkill a\nwait 1ms\nexpect up(a)")
+    found = script('set services=["raft"]\nwait 400ms\nkill n1\nlet a = n2\nkill a\nwait 1ms\nexpect up(a)')
     assert shrink_run(found, "", 600, None) == 0
     assert steps(script(capsys.readouterr().out, "small.toml")) == [each for each in steps(found) if each != "kill n1"]
 

@@ -3,6 +3,7 @@
 import re
 
 import pytest
+from helpers.cheap_runs import unhealed_result
 from helpers.measured import flowing, scenario_of, script
 from msgspec.structs import replace
 
@@ -143,7 +144,7 @@ def test_open_cluster_takes_shorthands_as_a_script_does():
 @pytest.mark.parametrize("nodes", ["consumers", "c1 c2 c3"])
 def test_a_rolling_restart_stops_no_consumer_before_the_last_one_has_rejoined(protocol, nodes):
     header = f"{BROKER}set consumers=3\nset rebalance_protocol={protocol}\nset start_time=3s\n"
-    _, result = script(f"{header}wait 2s\nrolling restart {nodes}\n")
+    result = unhealed_result(scenario_of(f"{header}set nodes=3\nset traffic=4\nwait 2s\nrolling restart {nodes}\n"))
     (group,) = result.overview.incidents["broker"].groups
     events = [(event.member, event.change) for event in group.history.member_events if event.at >= 2e6]
     assert events == [(member, change) for member in ("c1", "c2", "c3") for change in (Change.LEFT, Change.JOINED)]

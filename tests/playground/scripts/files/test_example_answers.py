@@ -1,6 +1,7 @@
 """Each example gives the answer that its comment states, which is the textbook's."""
 
 import pytest
+from helpers.cheap_runs import lean
 from helpers.measured import figures_between
 from helpers.tiers import cases
 from msgspec.structs import replace
@@ -30,9 +31,9 @@ def result_of(name, seed):
 
 
 def designs(name, seed):
-    """The result of each design that the example compares."""
+    """The result of each design that the example compares. The runs are lean, like those of a comparison."""
     example = load(name)
-    return [passing(edited(example, design), seed) for design in designs_of(example.source.alternatives, name)]
+    return [passing(lean(edited(example, design)), seed) for design in designs_of(example.source.alternatives, name)]
 
 
 def compared(name, service, seed):
@@ -241,7 +242,7 @@ def test_more_nodes_help_only_if_no_key_is_hot(seed):
 def test_a_hot_key_can_take_the_capacity_of_one_server_less_its_read_repairs(seed):
     def ceiling(read_repair):
         design = ["workload.keys=1", "nodes=9", f"ring.read_repair={read_repair}"]
-        return passing(edited(load("hot-spot"), design), seed).figures["ring"].ceiling
+        return passing(lean(edited(load("hot-spot"), design)), seed).figures["ring"].ceiling
 
     without_repairs = ceiling("false")
     assert without_repairs == pytest.approx(100, rel=0.03)

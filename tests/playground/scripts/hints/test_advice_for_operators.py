@@ -3,6 +3,7 @@
 import re
 
 import pytest
+from helpers.cheap_runs import bare
 
 from playground.io.errors import BadInput
 from playground.runner.run import played
@@ -41,7 +42,7 @@ def refusal(script):
 @pytest.mark.slow
 def test_a_suggestion_keeps_the_verb_and_runs(typed, meant):
     assert refusal(typed).endswith((f"; did you mean: {meant}", f" Did you mean: {meant}"))
-    assert played(read(f"{meant}; wait 100ms")).result().outcome == "pass"
+    assert played(bare(read(f"{meant}; wait 100ms"))).result().outcome == "pass"
 
 
 def test_a_list_of_one_zone_is_that_of_all_clients():
@@ -72,7 +73,7 @@ def test_a_repair_outlasts_a_short_absence(steps):
 
 @pytest.mark.slow
 def test_a_repair_is_refused_while_a_replica_is_dead():
-    (command,) = played(read(RING + "kill n1; wait 25s; repair n2; wait 15s")).result().not_done
+    (command,) = played(bare(read(RING + "kill n1; wait 25s; repair n2; wait 15s"))).result().not_done
     assert "n1 does not answer" in str(command)
 
 

@@ -1,6 +1,7 @@
 """A step with an administrative command passes only if the command takes effect, or the step ends in `refused`."""
 
 import pytest
+from helpers.cheap_runs import bare, unmeasured
 
 from playground import open_cluster, run_simulated
 from playground.debugger.sharing.as_script import as_file
@@ -18,12 +19,12 @@ KAFKA = f"use production; {BROKER}"
 RING_AND_ETCD = 'use production; set services=["ring", "raft"]; set nodes=3; set traffic=2; stop raft on n3; wait 2s'
 
 
-def run_of(script):
-    return Run(script_scenario(script.replace("; ", "\n"), "a.chaos", "a.chaos")).play()
+def run_of(script, saving=bare):
+    return Run(saving(script_scenario(script.replace("; ", "\n"), "a.chaos", "a.chaos"))).play()
 
 
-def failed_lines(script):
-    return [step.line for step in run_of(script).result().failed_steps]
+def failed_lines(script, saving=bare):
+    return [step.line for step in run_of(script, saving).result().failed_steps]
 
 
 def slow(script, name):
@@ -52,7 +53,7 @@ def slow(script, name):
 )
 def test_a_command_without_effect_fails_its_step_unless_that_ends_in_refused(script):
     line = script[: script.index("{}")].count("; ") + 1
-    assert failed_lines(script.format("")) == [line]
+    assert failed_lines(script.format(""), unmeasured) == [line]
     assert failed_lines(script.format(" refused")) == []
 
 
@@ -72,7 +73,7 @@ def test_a_command_without_effect_fails_its_step_unless_that_ends_in_refused(scr
 )
 def test_a_command_that_takes_effect_passes_its_step_unless_that_ends_in_refused(script):
     line = script[: script.index("{}")].count("; ") + 1
-    assert failed_lines(script.format("")) == []
+    assert failed_lines(script.format(""), unmeasured) == []
     assert failed_lines(script.format(" refused")) == [line]
 
 
@@ -105,13 +106,13 @@ def test_a_saved_request_may_repeat_a_timeout_but_an_added_step_may_not():
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("path", ["saved.chaos", "saved.toml"])
 @pytest.mark.parametrize("steps", ["kill n1 n2; add node; wait 1s", "add node; kill n5; wait 7s"])
-def test_a_saved_session_passes_although_its_command_had_no_effect(steps, path):
+def test_a_saved_session_passes_although_its_command_had_no_effect(steps):
     run = run_of(f"{BROKER}; {steps}")
     assert run.result().failed_steps
-    saved = read_file(as_file(run.recording_before_settling, path), path)
-    assert not Run(saved).play().result().failed_steps
+    for path in ("saved.chaos", "saved.toml"):
+        saved = read_file(as_file(run.recording_before_settling, path), path)
+        assert not Run(bare(saved)).play().result().failed_steps, path
 
 
 def test_the_lines_of_a_python_test_wait_for_the_result_of_a_command():

@@ -1,6 +1,7 @@
 """A step that fails on a rejection says how to accept it. Only a saved session accepts a late rejection by itself."""
 
 import pytest
+from helpers.cheap_runs import bare
 
 from playground.runner.run import Run
 from playground.scripts.files.scenario import script_scenario
@@ -11,7 +12,7 @@ END_OF_LINE = 'end the line in "refused"'
 
 
 def result_of(script):
-    return Run(script_scenario(script.replace("; ", "\n"), "a.chaos", "a.chaos")).play().result()
+    return Run(bare(script_scenario(script.replace("; ", "\n"), "a.chaos", "a.chaos"))).play().result()
 
 
 @pytest.mark.parametrize(
