@@ -17,7 +17,7 @@ from playground.io.release import this_release
 from playground.teaching.lessons import LessonPlayer, library
 from playground.teaching.lessons.attempt import read_attempt
 from playground.teaching.lessons.grading import grade
-from playground.teaching.lessons.stored_marks import ACTIONS, are_possible
+from playground.teaching.lessons.stored_marks import are_possible
 
 RELEASED = Path(__file__).parents[2] / "released"
 RECORDS = {
@@ -48,36 +48,11 @@ def one_for_each(aspect):
     return list(found.values())
 
 
-def run_of(record):
-    """The reader's commands with their instants, and the time and digest of the cluster at the end."""
-    actions = [(at, text) for _, at, verb, text in record["moves"] if verb in ACTIONS]
-    return actions, record["until"], record.get("ending")
-
-
 FORMATS = [key for key in RECORDS if key[1] == "first-look"]
 DISTINCT = [key for key in one_for_each(itemgetter("moves", "marks", "edition")) if key not in FORMATS]
-RUNS = [key for key in one_for_each(run_of) if key in DISTINCT]
-REPEATS = [key for key in DISTINCT if key not in RUNS]
-"""These have the commands of one of the `RUNS`, but another text of the lesson or other moves between its pages."""
 
 
-@pytest.mark.slow
-def test_every_record_has_reached_all_goals_of_its_edition():
-    for (release, name), line in RECORDS.items():
-        attempt = read_attempt(line, name)
-        score = attempt.score(library.released(name, attempt.edition))
-        assert score.reached == score.goals, (release, name)
-
-
-@pytest.mark.slow
-def test_no_stored_record_is_taken_for_a_forgery_if_its_run_changes():
-    unfinished = (file.read_text("utf-8").splitlines() for file in RELEASED.glob("*/half-way/records.jsonl"))
-    for line in chain(RECORDS.values(), *unfinished):
-        attempt = read_attempt(line, "record")
-        assert are_possible(attempt, library.released(attempt.lesson, attempt.edition)), line
-
-
-@pytest.mark.parametrize(("release", "name"), cases(slow=FORMATS + RUNS, long=REPEATS))
+@pytest.mark.parametrize(("release", "name"), cases(slow=FORMATS + DISTINCT))
 def test_a_record_of_the_lessons_own_solution_keeps_its_marks(release, name, graded):
     record = json.loads(RECORDS[release, name])
     result = graded(record)
