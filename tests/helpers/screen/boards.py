@@ -8,7 +8,7 @@ import pytest
 from textual.geometry import Size
 
 from helpers.screen.hunting import spec_of
-from helpers.screen.started import at_work, only_forwards
+from helpers.screen.started import at_work, only_forwards, showing, unsaved
 from playground.config.default_cluster import showcase
 from playground.model.spec import Spec
 from tui.dashboard.board import Board, paint_part
@@ -21,6 +21,8 @@ from tui.drawing.style import Look
 from tui.live.live import LiveRun
 
 LOOK = Look()
+ALL_READY = 490_000
+"""When the default cluster is ready (us). A part of it is ready sooner, and would meet faults at other times."""
 
 
 class Watched:
@@ -74,6 +76,13 @@ class Watched:
 def alone(kind: str, **settings: object) -> closing[Watched]:
     """One service of the first screen, for a `with` statement. A second of all five costs five to ten times as much."""
     return closing(Watched(spec_of(kind, tuple(settings.items()))))
+
+
+def watching(*services: str, seed: int = 1) -> Watched:
+    """The dashboard of `showing(*services)`, for a test that does not save the run."""
+    run = unsaved(at_work(showing(*services), seed))
+    run.run_to(max(run.now, ALL_READY))
+    return Watched(run=run)
 
 
 def only(kind: str) -> pytest.MarkDecorator:

@@ -11,7 +11,7 @@ from math import inf
 from rich.cells import cell_len
 from textual.pilot import Pilot
 
-from helpers.screen.started import at_work
+from helpers.screen.started import at_work, only_forwards, showing, unsaved
 from helpers.small_clusters import working
 from playground.config.default_cluster import showcase
 from playground.model.spec import Spec
@@ -58,6 +58,13 @@ def without_frames(app: PlaygroundApp) -> PlaygroundApp:
     """The app, in which no frame lets time pass, even while it is not paused."""
     config = replace(app.main.config, frames=0.001)
     app.main.config = app.main.controls.config = app.main.playback._config = config
+    return app
+
+
+def looking_ahead(*services: str) -> PlaygroundApp:
+    """The app on `showing(*services)` and without frames, for a test that neither goes back in time nor saves."""
+    app = without_frames(newcomer(showing(*services)))
+    only_forwards(unsaved(app.main.run))
     return app
 
 

@@ -5,7 +5,7 @@ import re
 from contextlib import closing
 
 import pytest
-from helpers.screen.boards import LOOK, Watched
+from helpers.screen.boards import LOOK, watching
 from helpers.tiers import cases
 
 from playground.report import Quantity
@@ -21,7 +21,7 @@ FAULTS = ("kill {}", "pause {}", "isolate {}", "partition {} app2 | *", "disk {}
 
 @pytest.fixture
 def board():
-    with closing(Watched()) as watched:
+    with closing(watching()) as watched:
         yield watched
 
 
@@ -107,12 +107,11 @@ def test_an_action_without_effect_is_one_fact(board):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("size", TILE_SIZES[:2])
-def test_the_rings_hollow_squares_have_a_key(board, size):
+def test_the_rings_hollow_squares_have_a_key(board):
     sign = LOOK.glyphs.open_block
-    assert sign not in board.text("ring", size)
+    assert not any(sign in board.text("ring", size) for size in TILE_SIZES[:2])
     board.do("add node n6", then=1_200 * MS)
-    assert re.search(f"{sign} [a-z]", board.text("ring", size))
+    assert all(re.search(f"{sign} [a-z]", board.text("ring", size)) for size in TILE_SIZES[:2])
 
 
 @pytest.mark.slow

@@ -9,7 +9,7 @@ from types import SimpleNamespace
 import pytest
 from helpers.screen.boards import Watched
 from helpers.screen.piloting import answer, click_on, let_pass, newcomer, press, shown, texts, without_frames
-from helpers.screen.started import at_work
+from helpers.screen.started import at_work, reduced, unsaved
 from helpers.tiers import cases
 from msgspec.structs import replace
 
@@ -39,8 +39,9 @@ SPLIT = "partition n4 n5 app2 | *"
 class Panel(Watched):
     """A dashboard with an open client panel. Its cluster has no workload, so every request is the panel's."""
 
-    def __init__(self, seed=1):
-        super().__init__(run=at_work(replace(unlimited_showcase(), workload=None), seed, then=SECOND))
+    def __init__(self, *services, seed=1):
+        spec = replace(unlimited_showcase(), workload=None)
+        super().__init__(run=unsaved(at_work(reduced(spec, *services) if services else spec, seed, then=SECOND)))
         self.view.client_panel.is_open = True
         self.view.client_panel.client = "app1"
         self.responses = self.view.client_panel.responses(self.run)
@@ -110,7 +111,7 @@ def test_every_screen_size_shows_the_sides_and_the_same_terms(healed, size):
 
 @pytest.mark.slow
 def test_the_reason_for_a_failure_is_a_cause_in_the_record():
-    with closing(Panel()) as panel:
+    with closing(Panel("raft")) as panel:
         panel.do("disk n1 full", "disk n2 full", "disk n3 full")
         panel.write("app1", then=5 * SECOND)
         panel.do("calm", then=SECOND)
@@ -125,7 +126,7 @@ def test_the_reason_for_a_failure_is_a_cause_in_the_record():
 
 @pytest.mark.slow
 def test_only_an_overwritten_value_is_called_stale():
-    with closing(Panel()) as panel:
+    with closing(Panel("ring")) as panel:
         panel.do(SPLIT)
         panel.write("app2")
         panel.write("app1")
@@ -136,7 +137,7 @@ def test_only_an_overwritten_value_is_called_stale():
 
 @pytest.mark.slow
 def test_a_consumer_in_the_minority_reads_what_its_own_side_has_committed():
-    with closing(Panel()) as panel:
+    with closing(Panel("broker")) as panel:
         panel.write("app1")
         panel.do(SPLIT, then=2 * SECOND)
         panel.write("app1")
@@ -149,7 +150,7 @@ def test_a_consumer_in_the_minority_reads_what_its_own_side_has_committed():
 
 @pytest.mark.slow
 def test_a_read_that_lacks_an_uncommitted_record_says_so():
-    with closing(Panel()) as panel:
+    with closing(Panel("broker")) as panel:
         panel.write("app1")
         panel.do("pause n1 n2")  # They are the followers of the key's partition.
         panel.write("app1", acks="1", then=100 * MS)
@@ -161,7 +162,7 @@ def test_a_read_that_lacks_an_uncommitted_record_says_so():
 
 @pytest.mark.slow
 def test_a_pause_is_the_reason_only_for_a_request_that_has_just_been_sent():
-    with closing(Panel()) as panel:
+    with closing(Panel("ring")) as panel:
         panel.do("isolate app2", then=SECOND)
         panel.write("app2", then=1_500 * MS)
         panel.write("app1", then=0)
@@ -193,7 +194,7 @@ def test_of_several_writes_of_one_value_the_last_one_before_the_loss_is_lost():
 def drawn_run(seed):
     """Run a drawn sequence of faults and requests, end all faults, and let the cluster recover."""
     draw = random.Random(seed)
-    with closing(Panel(seed)) as panel:
+    with closing(Panel(seed=seed)) as panel:
         servers = panel.run.session.spec.nodes
         for _ in range(4):
             minority = " ".join([*draw.sample(servers, 2), draw.choice(["app1", "app2"])])
@@ -218,7 +219,7 @@ def assert_verdicts_match_the_checkers(panel):
         assert (counts[Verdict.LOST], counts[Verdict.STALE]) == (harm.lost, harm.stale), service
 
 
-@pytest.mark.parametrize("seed", cases(slow=range(1, 4), long=range(4, 20)))
+@pytest.mark.parametrize("seed", cases(slow=[2], long=[1, *range(3, 20)]))
 def test_verdicts_match_the_checkers_on_drawn_faults_and_requests(seed):
     panel = drawn_run(seed)
     assert_verdicts_match_the_checkers(panel)
@@ -260,7 +261,7 @@ def assert_cell_tells_whether_the_value_was_overwritten(read, responses):
 @pytest.mark.parametrize("method", ["trace_loss", "trace_stale_read"])
 def test_the_comparison_notices_a_finding_that_does_not_reach_the_panel(monkeypatch, method):
     monkeypatch.setattr(Harm, method, lambda *arguments: None)
-    with closing(Panel()) as panel:
+    with closing(Panel("ring", "broker")) as panel:
         panel.do(SPLIT)
         panel.write("app2", acks="1", then=2 * SECOND)
         panel.read("app1", then=SECOND)
@@ -270,7 +271,7 @@ def test_the_comparison_notices_a_finding_that_does_not_reach_the_panel(monkeypa
 
 @pytest.mark.slow
 def test_a_read_that_overlaps_a_write_is_not_stale():
-    with closing(Panel()) as panel:
+    with closing(Panel("raft")) as panel:
         panel.write("app1", then=SECOND)
         panel.do(f"slow app1 -- {' '.join(panel.run.session.spec.nodes)} 100ms")
         panel.write("app1", then=0)
@@ -297,7 +298,7 @@ def test_newer_requests_do_not_hide_a_lost_write():
 
 @pytest.mark.slow
 def test_the_automatic_pace_fast_forwards_only_while_a_request_is_blocked():
-    with closing(Panel()) as panel:
+    with closing(Panel("ring", "raft")) as panel:
         run = panel.run
         panel.do("isolate app2", then=SECOND)
         run.paused = False

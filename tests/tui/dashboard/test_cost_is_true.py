@@ -10,6 +10,7 @@ from helpers.screen.boards import Watched
 from helpers.screen.costs import count_in, table_of
 from helpers.screen.hunting import spec_of
 from helpers.screen.pictures import microseconds
+from helpers.screen.started import showing, unsaved
 from helpers.screen.truth import Truth
 from helpers.tiers import cases
 
@@ -17,7 +18,6 @@ from nodes.faults import Kill, Pause, PowerLoss, Restart
 from nodes.observation import Injected
 from playground.checks.stale_reads import stale_reads
 from playground.cluster.commands.standing_faults import StandingFaults
-from playground.config.default_cluster import showcase
 from playground.health.slow_threshold import SLOW_THRESHOLD
 from playground.meters.recorder.full import FullRecorder
 from playground.record.incidents.ranking import Weight
@@ -43,7 +43,7 @@ class Audit:
         self._lost = {}
         """By service: the lost writes that the table has shown last."""
         with closing(
-            Watched(run=new_cluster_run(recording.spec, recording.seed, AUTOMATIC, paused=True))
+            Watched(run=unsaved(new_cluster_run(recording.spec, recording.seed, AUTOMATIC, paused=True)))
         ) as self._board:
             self._truth = Truth(self._board.run.session)
             for command in recording.interventions:
@@ -134,7 +134,7 @@ class Audit:
 
 @pytest.mark.parametrize(("seed", "moves"), cases(slow=[(2, 6)], long=[(seed, 8) for seed in range(3, 15)]))
 def test_each_column_has_the_figures_of_its_history(seed, moves):
-    assert Audit(random_play(showcase(), seed, moves)).wrong == []
+    assert Audit(random_play(showing(), seed, moves)).wrong == []
 
 
 def is_noticed(service, claim):

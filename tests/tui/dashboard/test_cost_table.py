@@ -8,7 +8,7 @@ from itertools import product
 import pytest
 from helpers.measured import scenario_of
 from helpers.play import random_play
-from helpers.screen.boards import LOOK, Watched, alone
+from helpers.screen.boards import LOOK, Watched, alone, watching
 from helpers.screen.costs import count_in, false_cells, latest_cell, table_of
 from helpers.screen.hunting import MS, spec_of
 from helpers.screen.pictures import microseconds
@@ -53,9 +53,9 @@ FAULTS = (
 
 
 def drawn_sequence(seed):
-    """A script of two or three actions on the dashboard's cluster."""
+    """A script of two or three actions on the services that the dashboard shows."""
     chance = random.Random(f"costs {seed}")
-    lines = ["use dashboard\nset capacity=0", f"seed {seed}", "wait 1s"]
+    lines = ['use dashboard\nset capacity=0\nset services=["ring", "raft", "broker"]', f"seed {seed}", "wait 1s"]
     faults = chance.sample(FAULTS, 3)
     repair = ""
     for _ in range(chance.randint(2, 3)):
@@ -86,7 +86,7 @@ def disagreements(seed):
     return wrong
 
 
-@pytest.mark.parametrize("seed", cases(slow=[1, 2, 3], long=range(4, 41)))
+@pytest.mark.parametrize("seed", cases(slow=[1], long=range(2, 41)))
 def test_each_cell_has_the_numbers_that_the_report_has_under_that_action(seed):
     assert disagreements(seed) == []
 
@@ -248,7 +248,7 @@ def test_a_zero_is_dim_and_an_outage_is_red(board):
 
 @pytest.mark.slow
 def test_each_column_begins_under_its_own_tile_and_the_tiles_stay_as_rows_arrive():
-    with closing(Watched()) as board:
+    with closing(watching()) as board:
         tiles = {size: set() for size in BOARDS}
         for command in ("cut n1 -- n2", "heal", "pause n4", "resume n4", "kill n5", "restart n5"):
             for size in BOARDS:

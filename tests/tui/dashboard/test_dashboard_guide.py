@@ -4,7 +4,7 @@ import re
 from pathlib import Path
 
 import pytest
-from helpers.screen.piloting import answer, let_pass, newcomer, press, shown, texts, without_frames
+from helpers.screen.piloting import answer, let_pass, looking_ahead, newcomer, press, shown, texts
 
 GUIDE = Path(__file__).parents[3] / "docs/guide/dashboard.md"
 
@@ -42,7 +42,7 @@ async def test_the_experiment_goes_as_the_guide_says():
 
 @pytest.mark.slow
 async def test_the_readers_key_moves_as_the_guide_says_and_no_response_hides_the_news():
-    app = without_frames(newcomer())
+    app = looking_ahead()
     async with app.run_test(size=(120, 36)) as pilot:
         await press(pilot, "escape", "Y", *"user1", "equals_sign", *"hello", "enter")
         assert excerpts()[-1].strip() in shown(app)

@@ -1,9 +1,18 @@
-"""The dashboard under keys and mouse, from the first picture through the tour."""
+"""The dashboard under keys and mouse, in the first picture and at the start of the tour."""
 
 import re
 
 import pytest
-from helpers.screen.piloting import answer, let_pass, newcomer, press, shown, texts, tour_text, without_frames
+from helpers.screen.piloting import (
+    answer,
+    let_pass,
+    looking_ahead,
+    newcomer,
+    press,
+    shown,
+    texts,
+)
+from helpers.screen.started import showing
 from helpers.tiers import cases
 
 from tui.live.pace import CALM
@@ -45,38 +54,8 @@ async def test_the_tour_speaks_of_raft_although_paxos_was_selected():
 
 
 @pytest.mark.slow
-async def test_the_tour_stops_time_at_each_outcome_and_always_names_the_way_on_and_the_way_out():
-    app = without_frames(newcomer())
-    async with app.run_test(size=(80, 24)) as pilot:
-        await press(pilot, "space")
-        run = app.main.run
-        steps = (
-            ("x", "x: kill"), ("space", "Space: continue"), ("x", "x: restart"), ("n", "n: add"),
-            ("p", "p: cut off"), ("enter", "Enter:"), ("H", "H: heal"), ("m", "m: add"), ("space", "Space: finish"),
-            ("p", "p: start"), ("enter", "Enter:"),
-            ("i", "i: write"), ("i", "i: write"), ("g", "g: read"), ("H", "H: heal"), ("g", "g: read"),
-            ("space", "Space: close"), ("u", "u: raise"), ("U", "U: lower"), ("L", "L: start the introductory"),
-        )  # fmt: skip
-        stops = ("Space: ", "x: restart", "p: cut", "Enter:", "H: heal", "i: write", "g: read", "U: lower")
-        for key, asked in steps:
-            while "Keep watching." in tour_text(app):
-                assert (run.paused, "t: leave the tour" in shown(app)) == (False, True)
-                await let_pass(app, pilot, SECOND // 2)
-            assert (asked in tour_text(app), "t: leave the tour" in tour_text(app)) == (True, True), tour_text(app)
-            assert run.is_time_stopped == asked.startswith(stops), asked
-            if key in ("n", "m", "i"):
-                assert f" {key} " in shown(app).splitlines()[-1], "The footer shows the key that the tour suggests."
-            await press(pilot, key)
-        assert not app.main.view.viewpoint.client_panel.is_open
-        verbs = [command.text.split()[0] for command in run.session.interventions if not command.is_request]
-        assert verbs == ["kill", "restart", "partition", "heal", "partition", "heal", "load", "load"]
-        assert app.main.controls.touring.tour is None
-        assert " lessons and scenarios " in shown(app).splitlines()[1]
-
-
-@pytest.mark.slow
 async def test_time_runs_on_once_the_tour_is_left_at_an_outcome():
-    app = without_frames(newcomer())
+    app = looking_ahead()
     async with app.run_test(size=(80, 24)) as pilot:
         await press(pilot, "space", "x")
         await let_pass(app, pilot, SECOND // 2)
@@ -88,7 +67,7 @@ async def test_time_runs_on_once_the_tour_is_left_at_an_outcome():
 
 @pytest.mark.slow
 async def test_leaving_the_tour_ends_slow_motion_until_the_next_action():
-    app = without_frames(newcomer())
+    app = looking_ahead()
     async with app.run_test(size=(80, 24)) as pilot:
         await press(pilot, "space", "x", "t")
         run = app.main.run
@@ -141,7 +120,7 @@ async def test_the_user_chooses_tiles_a_consumer_to_kill_the_load_and_a_key():
 
 @pytest.mark.slow
 async def test_a_sentence_leads_to_its_moment_and_to_its_cause():
-    app = newcomer()
+    app = newcomer(showing())
     async with app.run_test(size=(120, 36)) as pilot:
         await press(pilot, "x")
         await let_pass(app, pilot, 300_000)

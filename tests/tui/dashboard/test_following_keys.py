@@ -5,6 +5,7 @@ import re
 import pytest
 from helpers.screen.hunting import spec_of
 from helpers.screen.piloting import answer, let_pass, newcomer, press, shown, texts, without_frames
+from helpers.screen.started import showing
 from helpers.small_clusters import working
 from helpers.tiers import cases
 from textual.actions import SkipAction
@@ -246,7 +247,7 @@ def replayed(app):
     ),
 )
 async def test_r_replays_the_last_action_in_each_system_that_reacted_and_no_older_one(keys, then, services):
-    app = without_frames(newcomer())
+    app = without_frames(newcomer(showing()))
     async with app.run_test(size=(120, 36)) as pilot:
         await press(pilot, "escape")
         answer(app, "restart n5")

@@ -4,10 +4,11 @@ import re
 from contextlib import closing
 
 import pytest
-from helpers.screen.boards import Watched, alone
+from helpers.screen.boards import Watched, alone, watching
 from helpers.screen.costs import latest_cell, table_of
 from helpers.screen.hunting import MS, spec_of
-from helpers.screen.piloting import answer, click_on, let_pass, newcomer, opened, press, without_frames
+from helpers.screen.piloting import answer, click_on, let_pass, looking_ahead, newcomer, opened, press, without_frames
+from helpers.screen.started import showing
 
 from algorithms.machine import counted
 from algorithms.units import SECOND
@@ -59,7 +60,7 @@ def test_a_cell_keeps_to_its_room_and_starts_with_its_worst_fact(room, lines):
 
 @pytest.mark.slow
 def test_five_actions_are_named_and_the_worst_is_marked_at_every_size():
-    with closing(Watched()) as board:
+    with closing(watching()) as board:
         board.do("pause n2", then=1_500 * MS)
         for command in ("resume n2", "load 2", "cut n4 -- c1", "heal"):
             board.do(command, then=200 * MS)
@@ -103,7 +104,7 @@ def test_a_cell_begins_with_all_the_partitions_that_went_down():
 
 @pytest.mark.slow
 def test_a_partition_keeps_the_effects_that_appear_after_unrelated_actions():
-    with closing(Watched()) as board:
+    with closing(watching("ring", "broker")) as board:
         board.do("partition n2 n5 | n1 n3 n4", then=600 * MS)
         board.do("load 0.9", then=5 * SECOND)
         table = table_of(board)
@@ -117,7 +118,7 @@ def test_a_partition_keeps_the_effects_that_appear_after_unrelated_actions():
 
 @pytest.mark.slow
 def test_a_blocked_rebalance_belongs_to_the_fault_that_blocked_the_group():
-    with closing(Watched()) as board:
+    with closing(watching("broker")) as board:
         board.do("kill n2", then=2_500 * MS)
         board.do("partition n2 n5 | n1 n3 n4", then=1_200 * MS)
         assert "unread" not in latest_cell(board, "broker")
@@ -127,7 +128,7 @@ def test_a_blocked_rebalance_belongs_to_the_fault_that_blocked_the_group():
 
 @pytest.mark.slow
 def test_an_overload_that_begins_after_a_repair_belongs_to_the_raised_load():
-    with closing(Watched()) as board:
+    with closing(watching("ring", "raft")) as board:
         board.do("partition n1 n2 | n3 n4 | n5", then=SECOND)
         board.do("load 3", then=300 * MS)
         board.do("heal", then=2 * SECOND)
@@ -138,7 +139,7 @@ def test_an_overload_that_begins_after_a_repair_belongs_to_the_raised_load():
 
 @pytest.mark.slow
 def test_an_overload_that_begins_just_after_an_unrelated_request_belongs_to_the_raised_load():
-    with closing(Watched()) as board:
+    with closing(watching("raft")) as board:
         board.do(then=500 * MS)
         board.do("load 3", then=400 * MS)
         board.do("raft: members n1 n3 n4 n5", then=5 * SECOND)
@@ -166,7 +167,7 @@ def cell_text(row, service):
 
 @pytest.mark.slow
 async def test_the_removal_of_a_dead_node_counts_for_the_kill_and_not_for_a_later_join():
-    app = without_frames(newcomer())
+    app = looking_ahead("ring")
     async with app.run_test(size=(120, 36)) as pilot:
         await act(app, pilot, ("escape 3 x", 1_500), ("n", 6_000))
         monitor = app.main.run.monitor
@@ -177,7 +178,7 @@ async def test_the_removal_of_a_dead_node_counts_for_the_kill_and_not_for_a_late
 
 @pytest.mark.slow
 async def test_no_partition_stays_unassigned_in_the_table_once_the_group_is_stable():
-    app = without_frames(newcomer())
+    app = looking_ahead("ring", "broker")
     async with app.run_test(size=(120, 36)) as pilot:
         await act(app, pilot, ("escape m", 600), ("m", 1_000), ("n", 1_500))
         assert not any("unassigned" in cell_text(row, "broker") for row in rows_of(app))
@@ -186,7 +187,7 @@ async def test_no_partition_stays_unassigned_in_the_table_once_the_group_is_stab
 @pytest.mark.slow
 async def test_each_key_has_one_row_that_names_its_action_and_its_node():
     keys = {"1 e": "n1", "2 N": "n2", "m": "c3", "M": "c3", "4 J": "n4", "u": "3x", "p enter": "n5", "n": "n6"}
-    app = without_frames(newcomer())
+    app = looking_ahead()
     async with app.run_test(size=(120, 36)) as pilot:
         await press(pilot, "escape")
         await act(app, pilot, *((key, 400) for key in keys))
@@ -197,7 +198,7 @@ async def test_each_key_has_one_row_that_names_its_action_and_its_node():
 
 @pytest.mark.slow
 async def test_the_arrows_reach_every_row_and_escape_returns_to_the_latest():
-    app = without_frames(newcomer())
+    app = looking_ahead()
     async with app.run_test(size=(80, 24)) as pilot:
         await act(app, pilot, ("escape 2 z", 1_200), ("z", 300), ("u", 300), ("U", 300))
         await press(pilot, "0")
@@ -225,7 +226,7 @@ async def test_page_up_keeps_an_action_that_the_user_has_assigned_to_it():
 
 @pytest.mark.slow
 async def test_the_wheel_scrolls_the_table_and_the_log():
-    app = without_frames(newcomer())
+    app = looking_ahead()
     async with app.run_test(size=(80, 24)) as pilot:
         await act(app, pilot, ("escape 2 z", 1_200), ("z", 300), ("u", 300), ("U", 300), ("u", 300), ("U", 300))
         view = app.main.view
@@ -243,7 +244,7 @@ async def test_the_wheel_scrolls_the_table_and_the_log():
 async def test_a_selected_cell_opens_its_report_once_and_a_replay_starts_from_it(monkeypatch):
     built = []
     monkeypatch.setattr(impact, "cell_lines", lambda *given: built.append(1) or cell_report.cell_lines(*given))
-    app = without_frames(newcomer())
+    app = without_frames(newcomer(showing()))
     async with app.run_test(size=(120, 36)) as pilot:
         killed_at = app.main.run.now
         await act(app, pilot, ("escape 3 x", 1_500), ("m 0", 600))
@@ -264,7 +265,7 @@ async def test_a_selected_cell_opens_its_report_once_and_a_replay_starts_from_it
 
 @pytest.mark.slow
 async def test_the_requests_of_the_client_panel_select_no_key_in_a_tile():
-    app = without_frames(newcomer())
+    app = looking_ahead()
     async with app.run_test(size=(120, 36)) as pilot:
         await act(app, pilot, ("escape i", 300), ("g", 300))
         assert not any(app.main.view.viewpoint.chosen.values())

@@ -4,6 +4,7 @@ import re
 
 import pytest
 from helpers.screen.piloting import answer, click_on, let_pass, newcomer, press, shown, without_frames
+from helpers.screen.started import showing
 
 from algorithms.units import SECOND
 from tui.dashboard.layout import PANE
@@ -21,7 +22,7 @@ async def drawn_by_d(pilot):
 
 
 async def test_the_diagram_opens_on_the_worst_cell_unless_a_cell_or_a_tile_is_chosen():
-    app = without_frames(newcomer())
+    app = without_frames(newcomer(showing()))
     run = app.main.run
     async with app.run_test(size=(120, 36)) as pilot:
         await press(pilot, "escape")
@@ -56,7 +57,7 @@ async def explained(pilot, node):
 
 
 async def test_why_begins_by_saying_that_no_action_has_affected_a_node_if_none_has():
-    app = without_frames(newcomer())
+    app = without_frames(newcomer(showing()))
     async with app.run_test(size=(120, 36)) as pilot:
         await press(pilot, "escape", "m")
         await let_pass(app, pilot, SECOND)
@@ -68,7 +69,7 @@ async def test_why_begins_by_saying_that_no_action_has_affected_a_node_if_none_h
 
 
 async def test_why_begins_with_the_last_action_that_affected_the_node():
-    app = without_frames(newcomer())
+    app = without_frames(newcomer(showing()))
     async with app.run_test(size=(120, 36)) as pilot:
         await press(pilot, "escape", "3", "x")
         await let_pass(app, pilot, 1_500_000)

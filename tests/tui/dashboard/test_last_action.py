@@ -6,7 +6,7 @@ import pytest
 from helpers.screen.boards import alone
 from helpers.screen.costs import table_of
 from helpers.screen.hunting import MS
-from helpers.screen.piloting import click_on, let_pass, newcomer, press, shown, without_frames
+from helpers.screen.piloting import click_on, let_pass, looking_ahead, newcomer, press, shown, without_frames
 
 from tui.dashboard.layout import CLIENTS, COSTS, LAST_ACTION, MACHINES, STORY
 from tui.dashboard.narrative import lines_of
@@ -100,7 +100,7 @@ def test_every_cut_link_is_named_at_every_size():
 
 @pytest.mark.slow
 async def test_a_removed_node_names_the_systems_that_it_has_left_and_is_the_last_action():
-    app = without_frames(newcomer())
+    app = looking_ahead()
     async with app.run_test(size=(120, 36)) as pilot:
         await press(pilot, "t", "1", "N")
         await let_pass(app, pilot, 500 * MS)

@@ -1,11 +1,13 @@
 """`playground play --present`: one tile, a stop at each result, and a caption that is true of that tile."""
 
 import re
+from contextlib import closing
 from math import inf
 from random import Random
 
 import pytest
 from helpers.screen.piloting import answer, press, shown, without_frames
+from helpers.screen.started import at_work, reduced
 from helpers.tiers import cases
 
 from algorithms.machine import Ok
@@ -32,11 +34,19 @@ QUIET_TIME = 2_500_000
 """If time runs for this long without a stop (us), no further result is expected."""
 
 
-def lecture(service, seed=1, settings=(), observers=()):
+def lecture(service, seed=1, settings=(), observers=(), beside=None):
+    """The lecture screen of a service. `beside` limits the other services, but the lecture starts at its usual time."""
     spec = varied(lecture_cluster(), settings) if settings else lecture_cluster()
+    start = 0
+    if beside is not None:
+        with closing(at_work(spec, seed)) as whole:
+            start = whole.now
+        spec = reduced(spec, *dict.fromkeys((service, *beside)))
     log = ScreenLog.of(spec)
     main = MainScreen(LiveRun(Session(spec, seed, (log, *observers)), log, AUTOMATIC, defers_host=True), STEADY)
     main.start_when_ready(coached=False)
+    if main.run.now < start:
+        main.run.run_to(start)
     main.start_lecture(service)
     main.run.max_blocking_time = inf
     return without_frames(PlaygroundApp(main))
@@ -85,7 +95,7 @@ def rows_with(app, text):
     return columns
 
 
-@pytest.mark.parametrize("seed", cases(slow=[1, 2], long=range(3, 12)))
+@pytest.mark.parametrize("seed", cases(slow=[1], long=range(2, 12)))
 async def test_six_keys_show_that_an_accepted_write_is_not_safe(seed):
     assert sum(map(len, DEMO)) <= 6
     app = lecture("raft", seed)
@@ -132,7 +142,8 @@ async def test_six_keys_show_that_an_accepted_write_is_not_safe(seed):
 @pytest.mark.slow
 @pytest.mark.parametrize("service", ["raft", "paxos", "keeper"])
 async def test_the_ordinary_enlarged_tile_labels_a_write_and_strikes_it_out(service):
-    app = lecture(service, settings=("keeper.client.connect_on_demand=false",) if service == "keeper" else ())
+    settings = ("keeper.client.connect_on_demand=false",) if service == "keeper" else ()
+    app = lecture(service, settings=settings, beside=None if service == "keeper" else ())
     async with app.run_test(size=(120, 50) if service == "keeper" else SIZE) as pilot:
         await press(pilot, "P", "escape")
         assert not app.main.view.viewpoint.is_lecture
@@ -162,15 +173,18 @@ async def test_the_ordinary_enlarged_tile_labels_a_write_and_strikes_it_out(serv
         assert re.search(f"{STRUCK}/?seat=Bob", tile(app)), tile(app)
 
 
-@pytest.mark.parametrize("seed", cases(slow=[1], long=range(2, 8)))
+@pytest.mark.parametrize(("seed", "has_all"), cases(slow=[(1, False)], long=[(seed, True) for seed in range(1, 8)]))
 @pytest.mark.parametrize("service", SIDE_BY_SIDE)
-async def test_every_stop_has_a_caption_whatever_keys_are_pressed(service, seed):
+async def test_every_stop_has_a_caption_whatever_keys_are_pressed(service, seed, has_all):
     chance = Random(f"{service} {seed}")
     moves = [("p", "s"), ("p", "l"), ("i",), ("i",), ("at",), ("H",), ("H",), ("x",), ("right", "x"), ("n",), ("m",)]
     moves += [("space",), ("space",), ("g",), ("C",), ("less_than_sign",), ("E", "escape")]
-    app = lecture(service, seed)
+    drawn = chance.choices(moves, k=12)
+    # Some partitions go by Raft's leader. Only the ring can add a node, and only the broker a consumer.
+    needed = ["raft", *(other for key, other in (("n", "ring"), ("m", "broker")) if (key,) in drawn)]
+    app = lecture(service, seed, beside=None if has_all else needed)
     async with app.run_test(size=SIZE) as pilot:
-        for keys in chance.choices(moves, k=12):
+        for keys in drawn:
             await press(pilot, *keys)
             if len(app.screen_stack) > 2:  # The partition that was chosen is not on offer.
                 await press(pilot, "escape")

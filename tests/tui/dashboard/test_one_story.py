@@ -99,7 +99,7 @@ def assert_one_story(text):
     assert_same_result(conclude(Ending.of_recording(saved.recording, saved.origin)), result)
 
 
-@pytest.mark.parametrize("seed", cases(slow=[1, 2], long=range(3, 21)))
+@pytest.mark.parametrize("seed", cases(slow=[1, 9], long=[*range(2, 9), *range(10, 21)]))
 def test_tiles_overview_what_if_result_and_a_saved_run_agree_with_the_report(seed):
     assert_one_story(drawn_script(seed, is_production=seed % 7 == 2))
 

@@ -1,14 +1,13 @@
 """On the default dashboard, the load can overload a system. Gauges, lines, cells and `W` tell it."""
 
-import json
 import random
 import re
 from contextlib import closing
 
 import pytest
-from helpers.screen.boards import Watched
+from helpers.screen.boards import Watched, watching
 from helpers.screen.costs import latest_cell, table_of
-from helpers.screen.started import at_work
+from helpers.screen.started import at_work, showing, unsaved
 from helpers.tiers import cases
 from msgspec.structs import replace
 
@@ -25,8 +24,8 @@ SMALLEST_TILE = (26, 11)
 
 
 def board_of(*services, seed=1, may_go_back=False):
-    spec = varied(showcase(), [f"services={json.dumps(list(dict.fromkeys(services)))}"])
-    return closing(Watched(run=at_work(spec, seed, then=SECOND), may_go_back=may_go_back))
+    spec = showing(*dict.fromkeys(services))
+    return closing(Watched(run=unsaved(at_work(spec, seed, then=SECOND)), may_go_back=may_go_back))
 
 
 def gauges(board, service, size=(120, 20)):
@@ -109,7 +108,6 @@ def test_new_nodes_end_the_overload_of_a_sharded_system(service, seed):
 
 @pytest.mark.slow
 def test_the_one_gauge_of_a_narrow_tile_is_of_a_server_that_its_line_names():
-    is_another_busier = []
     with board_of("ring", "broker") as board:
         board.do("load 6", then=4 * SECOND)
         board.do(*add_machine(board.run.session).commands, then=2 * SECOND)
@@ -119,18 +117,19 @@ def test_the_one_gauge_of_a_narrow_tile_is_of_a_server_that_its_line_names():
                 (shown,) = gauges(board, "broker", SMALLEST_TILE)
                 assert shown in text
                 shares = gauges(board, "broker")
-                is_another_busier.append(shares[shown] < max(shares.values()))
-    assert any(is_another_busier)
+                if shares[shown] < max(shares.values()):
+                    return
+    pytest.fail("The server that the line names has always been the busiest.")
 
 
-@pytest.mark.parametrize("seed", cases(slow=[0], long=range(1, 6)))
-def test_the_table_has_each_overload_that_a_tile_names(seed):
+@pytest.mark.parametrize(("seed", "length"), cases(slow=[(0, 1)], long=[(seed, 3) for seed in range(6)]))
+def test_the_table_has_each_overload_that_a_tile_names(seed, length):
     chance = random.Random(seed)
     moves = ("load 1", "load 3", "load 6", "kill any 1 of all", "isolate any 1 of all", "calm")
     named = 0
-    with closing(Watched(run=at_work(showcase(), seed))) as board:
+    with closing(watching(seed=seed)) as board:
         nodes = board.run.session.spec.nodes
-        for command in ("load 6", *chance.sample(moves, 3)):
+        for command in ("load 6", *chance.sample(moves, 3)[:length]):
             board.do(command)
             for _ in range(4):
                 board.do(then=chance.randrange(400 * MS, 800 * MS))

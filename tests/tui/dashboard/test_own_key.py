@@ -7,8 +7,8 @@ from pathlib import Path
 
 import pytest
 from helpers.screen.boards import Watched
-from helpers.screen.piloting import let_pass, newcomer, press, shown, texts, without_frames
-from helpers.screen.started import at_work
+from helpers.screen.piloting import let_pass, looking_ahead, newcomer, press, shown, texts, without_frames
+from helpers.screen.started import at_work, reduced, showing, unsaved
 from helpers.tiers import cases
 from msgspec.structs import replace
 from textual.widgets import Input
@@ -43,12 +43,11 @@ MORE_ODD_TEXTS = [
 
 
 class Keyed(Watched):
-    """A dashboard, by default without a workload, in whose client panel a key can be placed."""
+    """A dashboard, by default of an idle ring and broker, in whose client panel a key can be placed."""
 
-    def __init__(self, seed=1, spec=None):
-        idle = replace(unlimited_showcase(), workload=None, workloads=())
-        super().__init__(run=at_work(spec or idle, seed, then=SECOND))
-        self.view.tiles = ("ring", "raft", "broker")
+    def __init__(self, *services, seed=1, spec=None):
+        idle = replace(reduced(unlimited_showcase(), *services or ("ring", "broker")), workload=None, workloads=())
+        super().__init__(run=unsaved(at_work(spec or idle, seed, then=SECOND)))
         self.panel = self.view.client_panel
         self.panel.is_open = True
         self.panel.client = "app1"
@@ -131,7 +130,7 @@ def assert_marks_are_true(board, value):
 @pytest.mark.parametrize("seed", cases(slow=[1], long=range(2, 12)))
 def test_the_marks_and_the_reported_moves_follow_the_stored_key_under_drawn_actions(seed):
     draw = random.Random(seed)
-    with closing(Keyed(seed)) as board:
+    with closing(Keyed(seed=seed)) as board:
         board.place(f"user{draw.randrange(1000)}")
         assert_marks_are_true(board, "first")
         replicas = board.marked_replicas()
@@ -246,7 +245,7 @@ async def place(pilot, text):
 
 @pytest.mark.slow
 async def test_a_typed_key_is_marked_written_reported_when_it_moves_and_kept_when_going_back():
-    app = without_frames(newcomer())
+    app = without_frames(newcomer(showing()))
     async with app.run_test(size=(80, 24)) as pilot:
         await press(pilot, "escape")
         turns = app.main.run.session.world.turns
@@ -279,7 +278,7 @@ async def test_a_typed_key_is_marked_written_reported_when_it_moves_and_kept_whe
 
 @pytest.mark.slow
 async def test_the_window_explains_an_invalid_key_and_the_panel_keeps_keys_apart():
-    app = without_frames(newcomer())
+    app = looking_ahead()
     async with app.run_test(size=(120, 36)) as pilot:
         await press(pilot, "escape")
         for text, reason in (("", "empty"), ("x" * 5_000, f"the limit is {LONGEST}")):
@@ -318,7 +317,7 @@ def test_the_mark_and_the_read_stay_with_the_record_when_partitions_are_added():
 
 @pytest.mark.slow
 def test_a_missed_value_that_is_its_writers_name_is_not_repeated():
-    with closing(Keyed()) as board:
+    with closing(Keyed("ring")) as board:
         board.do("partition n4 n5 app2 | *")
         board.write("app2", client="app2", then=2 * SECOND)
         board.read(then=SECOND)

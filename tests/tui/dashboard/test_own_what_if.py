@@ -5,7 +5,7 @@ from contextlib import closing
 import pytest
 from helpers.screen.boards import Watched
 from helpers.screen.piloting import answer, let_pass, newcomer, press, shown, texts, without_frames
-from helpers.screen.started import at_work
+from helpers.screen.started import showing
 
 from playground.cluster.session import Session
 from playground.config.default_cluster import showcase
@@ -29,20 +29,20 @@ SPEC = showcase()
 
 
 @pytest.fixture
-def board():
-    with closing(Watched(run=at_work(SPEC, 1))) as watched:
+def board(request):
+    with closing(Watched(showing(*request.param) if hasattr(request, "param") else SPEC)) as watched:
         yield watched
 
 
 def answer_of(run, question):
     run.update_branch()
-    spec = WhatIf(SPEC).with_further(question.settings).applied()
-    return answer_to(question, spec, run.session, run.branches, ("ring", "raft", "broker"))
+    spec = WhatIf(run.session.spec).with_further(question.settings).applied()
+    return answer_to(question, spec, run.session, run.branches, tuple(run.session.timelines))
 
 
 def asked(run, *settings):
     run.update_branch()
-    return answer_of(run, own_question(run, WhatIf(SPEC), settings))
+    return answer_of(run, own_question(run, WhatIf(run.session.spec), settings))
 
 
 def lose_a_write(board):
@@ -100,20 +100,22 @@ def test_a_setting_that_cannot_be_compared_is_rejected(board, setting):
 
 
 @pytest.mark.slow
+@pytest.mark.parametrize("board", [("raft", "broker")], indirect=True)
 def test_acks_all_saves_a_lost_write_although_later_faults_have_followed(board):
     lose_a_write(board)
     board.do("kill n1", "broker: consume orders/4 --offset 0 on app2", then=SECOND)
     run = board.run
-    fault = last_fault(run.session.interventions, SPEC)
+    fault = last_fault(run.session.interventions, run.session.spec)
     assert fault.kind is FaultKind.KILL, "A read adds no consumer."
 
-    offered, *_ = suggestions(run, WhatIf(SPEC), fault, ("raft", "broker"))
+    offered, *_ = suggestions(run, WhatIf(run.session.spec), fault, ("raft", "broker"))
     for found in (answer_of(run, offered), asked(run, "acks=all")):
         assert found.fault.kind is FaultKind.PARTITION
         assert [own.figures.lost_writes for own in found.runs] == [1, 0]
 
 
 @pytest.mark.slow
+@pytest.mark.parametrize("board", [("ring", "broker")], indirect=True)
 def test_a_count_is_drawn_in_proportion(board):
     board.do(*add_machine(board.run.session).commands, then=2 * SECOND)
     found = asked(board.run, "placement=modulo", "initial_tokens=[]")

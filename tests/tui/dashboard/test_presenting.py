@@ -4,6 +4,7 @@ from math import inf
 
 import pytest
 from helpers.screen.piloting import answer, let_pass, newcomer, press, shown, without_frames
+from helpers.screen.started import showing
 from helpers.small_clusters import working
 
 from playground.model.spec import Spec
@@ -92,7 +93,7 @@ async def test_time_stands_while_a_dialog_is_open_and_then_is_as_before():
 
 @pytest.mark.slow
 async def test_going_back_leaves_the_future_in_the_strip():
-    app = without_frames(newcomer())
+    app = without_frames(newcomer(showing()))
     async with app.run_test(size=(120, 36)) as pilot:
         await let_pass(app, pilot, 900_000)
         await press(pilot, "x")

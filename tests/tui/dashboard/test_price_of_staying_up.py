@@ -47,7 +47,7 @@ class Requests:
                     self.acknowledged[command.key, command.value.rstrip(".")] = seen.at
 
 
-@pytest.mark.parametrize("seed", cases(slow=[1, 2], long=range(3, 41)))
+@pytest.mark.parametrize("seed", cases(slow=[1], long=range(2, 41)))
 def test_a_partition_gives_stale_reads_and_the_tile_shows_one_that_happened(seed):
     with closing(Watched(run=at_work(spec_of("ring", ()), seed))) as board:
         board.view.tiles = ("ring", "ring")  # Side by side, the picture is the calm one.

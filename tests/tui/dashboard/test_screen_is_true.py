@@ -6,9 +6,10 @@ from contextlib import closing
 
 import pytest
 from helpers.play import random_move
-from helpers.screen.boards import Watched, alone
+from helpers.screen.boards import Watched, alone, watching
 from helpers.screen.pictures import TILE, text_of
 from helpers.screen.piloting import let_pass, newcomer, press
+from helpers.screen.started import showing
 from helpers.screen.truth import Truth
 from helpers.tiers import cases
 
@@ -26,7 +27,7 @@ MS = 1_000
 
 def played(seed, steps):
     chance = random.Random(seed)
-    with closing(Watched()) as board:
+    with closing(watching()) as board:
         truth = Truth(board.run.session)
         for _ in range(steps):
             try:
@@ -57,7 +58,7 @@ KEYS = (
 
 async def pressed(seed, steps):
     """The claims that were compared and the false ones, and the keys."""
-    chance, app, done, truths = random.Random(seed), newcomer(), [], []
+    chance, app, done, truths = random.Random(seed), newcomer(showing()), [], []
     async with app.run_test(size=(130, 40)) as pilot:
         await press(pilot, "t")
         for _ in range(steps):
@@ -119,7 +120,7 @@ THREE_SIDES = "partition n1 n2 | n3 n4 | n5"
 
 @pytest.mark.slow
 def test_on_three_sides_partitions_say_what_they_wait_for_and_labels_fit():
-    with closing(Watched()) as board:
+    with closing(watching()) as board:
         truth = Truth(board.run.session)
         board.do(THREE_SIDES, then=2_000 * MS)
         truth.check(board)

@@ -85,7 +85,7 @@ def two_rounds(seed):
     return "\n".join([*lines[:-1], f"at {calm_at}ms calm", *again, lines[-1]])
 
 
-@pytest.mark.parametrize("seed", cases(slow=[1, 3], long=range(4, 30)))
+@pytest.mark.parametrize("seed", cases(slow=[3], long=[1, *range(4, 30)]))
 def test_they_agree_after_more_actions_than_an_update_recomputes(seed):
     script = two_rounds(seed)
     assert list(disagreements(script, end_of(script))) == []

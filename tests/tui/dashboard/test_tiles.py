@@ -4,7 +4,7 @@ import re
 from contextlib import closing
 
 import pytest
-from helpers.screen.boards import LOOK, Watched, alone, cluster_for, only
+from helpers.screen.boards import LOOK, Watched, alone, cluster_for, only, watching
 from helpers.screen.pictures import TILE, grid_of, health_of, lags_of, played, text_of
 from helpers.screen.started import at_work
 from textual.geometry import Size
@@ -176,6 +176,7 @@ def test_the_sides_of_a_partition_are_labelled_and_have_their_clients(board):
 
 
 @pytest.mark.slow
+@only("raft")
 def test_what_happened_only_scrolls_and_the_tile_keeps_the_election(board):
     board.do("mute n3")
     before = []
@@ -443,7 +444,7 @@ def test_a_stored_value_that_is_cut_short_says_so(board):
 
 @pytest.mark.slow
 def test_a_write_that_its_coordinator_brings_back_is_no_longer_counted_as_lost():
-    with closing(Watched()) as board:
+    with closing(watching("ring")) as board:
         board.do(then=1_000 * MS)
         first, *others = board.run.session.state("ring").states["n1"].homes("x")
         board.do(f"kill {first}", "ring: put x 5", then=20 * MS)

@@ -4,10 +4,9 @@ from contextlib import closing
 
 import pytest
 from helpers.screen.boards import Watched, cluster_for, only
-from helpers.screen.started import at_work
+from helpers.screen.started import at_work, showing, unsaved
 from helpers.tiers import cases
 
-from playground.config.default_cluster import showcase
 from tui.dashboard.client_requests import readers, send, write_commands
 from tui.dashboard.sides import leader_minority, partition_command
 from tui.dashboard.tour import Phase, Tour
@@ -19,7 +18,7 @@ MS, SECOND = 1_000, 1_000_000
 
 class Toured(Watched):
     def __init__(self, run):
-        super().__init__(run=run)
+        super().__init__(run=unsaved(run))
         self.session, self.tour = self.run.session, Tour("raft", {key.action: key.shown for key in KEYS})
         self.run.watched = self.view.tiles
         self.sentences = set()
@@ -91,14 +90,14 @@ class Toured(Watched):
 
 @pytest.fixture
 def board(request):
-    with closing(Toured(at_work(cluster_for(request)))) as toured:
+    with closing(Toured(at_work(cluster_for(request) if hasattr(request, "param") else showing()))) as toured:
         yield toured
 
 
 @pytest.mark.parametrize(("seed", "victim"), cases(slow=[(1, 0)], long=[(2, 0), (3, 1), (4, 0), (5, 3)]))
 def test_each_sentence_waits_until_the_servers_show_what_it_says(seed, victim):
     """The victim 0 is the leader."""
-    with closing(Toured(at_work(showcase(), seed))) as board:
+    with closing(Toured(at_work(showing(), seed))) as board:
         dead = (board.leader, *board.followers)[victim]
         board.user(f"kill {dead}")
 

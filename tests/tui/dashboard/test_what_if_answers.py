@@ -2,12 +2,14 @@
 
 import random
 from contextlib import closing
+from itertools import product
 
 import pytest
 from helpers.drawn_scripts import SETTINGS, drawn_script
 from helpers.measured import figures_between, scenario_of
 from helpers.play import random_play
 from helpers.screen.piloting import answer, let_pass, newcomer, press, shown, without_frames
+from helpers.screen.started import showing
 from helpers.small_clusters import working
 from helpers.tiers import cases
 from msgspec.structs import replace
@@ -269,10 +271,14 @@ def assert_true_of_both_runs(found, seed):
         assert counted(own.figures, *further) == counted(counted_on_screen(branch.recording(seed), own), *further)
 
 
-@pytest.mark.parametrize("seed", cases(slow=[1, 2, 3], long=range(4, 25)))
-def test_both_records_have_the_numbers_of_the_same_two_runs_as_scripts(seed):
+@pytest.mark.parametrize(
+    ("seed", "is_alone"), cases(slow=product([1, 2, 3], [True]), long=product(range(1, 25), [False]))
+)
+def test_both_records_have_the_numbers_of_the_same_two_runs_as_scripts(seed, is_alone):
     service = list(SETTINGS)[seed % len(SETTINGS)]
     text = drawn_script(seed) + "wait 2s\n"
+    if is_alone:
+        text = f'set services=["{service}"]\n{text}'
     setting = next(setting for setting in SETTINGS[service] if setting not in text)
     scenarios = scenario_of(text), scenario_of(text, setting)
     overviews = [played(scenario).result().overview for scenario in scenarios]
@@ -284,7 +290,7 @@ def test_both_records_have_the_numbers_of_the_same_two_runs_as_scripts(seed):
         run.update_branch()
         fault = first_fault(run.session.interventions, run.session.spec)
         question = Question("", (setting,), service=service, fault=fault, watch_for=end - fault.at)
-        found = answer_to(question, scenarios[1].spec, run.session, run.branches, TILES)
+        found = answer_to(question, scenarios[1].spec, run.session, run.branches, list(run.session.timelines))
 
     for own, overview in zip(found.runs, overviews, strict=True):
         script = overview.service(service)
@@ -302,7 +308,7 @@ def test_both_records_have_the_numbers_of_the_same_two_runs_as_scripts(seed):
 
 @pytest.mark.parametrize("seed", cases(slow=[5], long=range(6, 16)))
 def test_the_figures_are_those_of_the_present_run_and_of_the_one_that_the_user_can_go_on_in(seed):
-    recording = random_play(showcase(), seed, moves=2 + seed % 5)
+    recording = random_play(showing(), seed, moves=2 + seed % 5)
     run = Replay(recording.spec, seed)
     for at in (*range(SECOND, recording.until, 2 * SECOND), recording.until):
         play_again(run.session, recording, at)
