@@ -62,7 +62,7 @@ def test_a_kill_takes_the_way_that_the_page_describes() -> None:
 @pytest.mark.slow
 def test_a_script_takes_the_way_that_the_page_describes_and_needs_no_trio(tmp_path: Path) -> None:
     script = tmp_path / "outage.chaos"
-    script.write_text("kill leader\nwait 1s\n", encoding="utf-8")
+    script.write_text('set services=["raft"]\nkill leader\nwait 1s\n', encoding="utf-8")
     with calls() as called:
         ran = CliRunner().invoke(app, ["run", str(script)])
     assert ran.exit_code == 0, ran.output

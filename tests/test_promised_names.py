@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 from helpers.documented import Manual, imported_by
-from helpers.members import breakage, place_of, promised_lines
+from helpers.members import breakage, lines_promised_by, place_of, promised_lines
 
 import nodes
 import playground
@@ -107,8 +107,13 @@ def test_a_removed_name_or_a_changed_signature_is_a_break(tree, line, is_broken)
 
 
 @pytest.fixture(scope="module")
-def shown_places():
-    return {place_of(line) for line in promised_lines(ROOT)}
+def manual():
+    return Manual(ROOT)
+
+
+@pytest.fixture(scope="module")
+def shown_places(manual):
+    return {place_of(line) for line in lines_promised_by(manual)}
 
 
 @pytest.mark.slow
@@ -136,9 +141,9 @@ COPIED_BY_USERS = (
 
 
 @pytest.mark.slow
-def test_code_that_users_copy_imports_only_promised_names():
+def test_code_that_users_copy_imports_only_promised_names(manual):
     """Show a new name in a guide before an example, a lab or another page uses it."""
-    promised = Manual(ROOT).places()
+    promised = manual.places()
     modules = {place.partition(":")[0] for place in promised}
     promised.update(":".join(module.rsplit(".", 1)) for module in modules)  # As in `from package import module`.
     files = [path for pattern in COPIED_BY_USERS for path in ROOT.glob(pattern)]

@@ -385,6 +385,18 @@ def test_an_import_of_a_library_is_found_wherever_it_is() -> None:
     assert imported_libraries(source) == {"a", "c", "g"}
 
 
+def may_import_a_library(source: str, provided: set[str]) -> bool:
+    """Whether a line starts like the import of any other library. Few do, and parsing takes long."""
+    lines = re.findall(r"^ *(?:lazy )?(?:from (\w+)|import (.+))", source, re.MULTILINE)
+    names = {name for line in lines for name in re.findall(r"(?<![\w.])\w+", " ".join(line))}
+    return bool(names.difference(provided, PACKAGES, sys.stdlib_module_names))
+
+
+@pytest.mark.parametrize("source", ["import os, a.b", "lazy import a", "def f():\n    from a.b import (\n c)"])
+def test_a_file_that_imports_a_library_is_parsed(source: str) -> None:
+    assert may_import_a_library(source, {"b", "c"})
+
+
 @pytest.mark.slow
 def test_every_imported_library_is_a_declared_dependency() -> None:
     """A library that is installed only because another one needs it can disappear with that one's next release."""
@@ -394,7 +406,8 @@ def test_every_imported_library_is_a_declared_dependency() -> None:
     for module, distributions in packages_distributions().items():
         if declared.intersection(map(normalized, distributions)):
             provided.add(module)
-    undeclared = {path: imported_libraries(text) - provided for path, text in sources().items()}
+    suspects = {path: text for path, text in sources().items() if may_import_a_library(text, provided)}
+    undeclared = {path: imported_libraries(text) - provided for path, text in suspects.items()}
     assert {path: modules for path, modules in undeclared.items() if modules} == {}
 
 

@@ -69,7 +69,10 @@ def _line(place, value):
 
 def promised_lines(root):
     """Return the sorted lines for the names that the manual of the source tree at `root` shows."""
-    manual = Manual(root)
+    return lines_promised_by(Manual(root))
+
+
+def lines_promised_by(manual):
     shown_members = {*manual.members(), *PROTOCOLS}
     return sorted({line for place in manual.places() for line in _lines_of(place, shown_members)})
 
