@@ -12,13 +12,15 @@ from random import Random
 from unittest.mock import patch
 
 from algorithms.ring import swim
+from helpers.cheap_runs import bare
 from helpers.drawn_scripts import INSTANT, LASTING
 from nodes import random_streams
-from playground.cli.handlers.causes import FORMATS, SEQUENCE_FORMATS, as_json, traced
+from playground.cli.handlers.causes import FORMATS, SEQUENCE_FORMATS, _reactions, as_json, traced
 from playground.cluster.event_log.log import EventLog
 from playground.debugger.sequence.arranging import arranged
 from playground.debugger.sequence.formats import as_text
 from playground.debugger.sequence.reasons import of_answer
+from playground.debugger.why import Diagram
 from playground.debugger.why.graph import Graph
 from playground.debugger.why.why import explain_subject, of_line
 from playground.runner.run import Run
@@ -111,7 +113,7 @@ def outputs(source):
     """What `why` says about a server, a client and the run's events, and what `trace` draws, by title."""
     scenario = read_scenario(source, "renamed", "renamed")
     log = EventLog(scenario.spec.services)
-    run = Run(scenario, observers=(log,))
+    run = Run(bare(scenario), observers=(log,))
     run.play()
     recording = run.recording_before_settling
     graph = Graph.of(recording)
@@ -125,8 +127,13 @@ def outputs(source):
         found[title] = as_json(answer).replace("},", "},\n")
         if answer.reasons:
             found[f"{title}, drawn"] = as_text([arranged(*of_answer(answer, is_short=True))])
-    for form in (*FORMATS, *SEQUENCE_FORMATS):
-        found[f"trace {form}"] = traced(recording, form, None, None, "")
+    # `traced` would play the run again for each format.
+    for form, write in FORMATS.items():
+        found[f"trace {form}"] = write(Diagram(graph, 0, recording.until, "", ""))
+    diagrams = _reactions(recording, [service.name for service in scenario.spec.services], has_end=False)
+    assert diagrams
+    for form, write in SEQUENCE_FORMATS.items():
+        found[f"trace {form}"] = write(diagrams, "")
     return found
 
 
@@ -138,7 +145,7 @@ def _questions(lines):
 
 def reaction(source):
     """Only the diagram of the reaction to the faults, which takes much less time than all `outputs`."""
-    run = Run(read_scenario(source, "renamed", "renamed")).play()
+    run = Run(bare(read_scenario(source, "renamed", "renamed"))).play()
     return {"trace text": traced(run.recording_before_settling, "text", None, None, "")}
 
 

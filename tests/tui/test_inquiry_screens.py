@@ -8,6 +8,7 @@ from threading import Event
 
 import pytest
 from helpers.screen.piloting import main_screen, newcomer, without_frames
+from helpers.screen.started import showing
 from helpers.small_clusters import side_by_side
 from helpers.tiers import cases
 
@@ -371,7 +372,7 @@ async def test_why_says_that_a_role_is_older_than_the_last_action_or_comes_from_
 
 
 async def test_why_skips_a_deposed_controllers_changes_and_names_partitions_as_the_tile_does() -> None:
-    app = without_frames(newcomer())
+    app = without_frames(newcomer(showing("broker")))
     main = app.main
     async with app.run_test(size=(120, 36)) as pilot:
         typed(main, "go 500ms")

@@ -97,7 +97,7 @@ def dimmed(app):
     return {style.meta["action"] for style in footer_cells(app) if style.dim}
 
 
-@pytest.mark.parametrize("columns", cases(slow=[80, 120], long=[48, 64, 100, 200]))
+@pytest.mark.parametrize("columns", cases(slow=[80], long=[48, 64, 100, 120, 200]))
 async def test_the_footers_keys_keep_their_places_and_are_dim_while_they_have_nothing_to_act_on(columns):
     app = newcomer()
     async with app.run_test(size=(columns, 24)) as pilot:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import math
 import re
+from functools import cache
 from pathlib import Path
 
 import pytest
@@ -75,6 +76,22 @@ async def pictures_in_terminal(sitting):
     return pictures
 
 
+_PICTURES = {}
+
+
+async def pictures_of(name):
+    """Return the terminal's pictures of a built-in lesson, which is read only once. Needs `_nothing_is_news`."""
+    if name not in _PICTURES:
+        _PICTURES[name] = await pictures_in_terminal(built_in(name))
+    return _PICTURES[name]
+
+
+@cache
+def page_of(name):
+    """Return the web page of a built-in lesson. Needs `_nothing_is_news`."""
+    return web_page(load(name))
+
+
 def omissions(page, pictures):
     """By caption: what the terminal draws, and the page's clip does not."""
     scenes = [scene for scene in scenes_in(page) if "bet" not in scene.marks]
@@ -88,7 +105,7 @@ def omissions(page, pictures):
 @pytest.mark.parametrize("name", cases(slow=IN_CI, long=[name for name in WHOLE_COURSE if name not in IN_CI]))
 @pytest.mark.usefixtures("_nothing_is_news")
 async def test_a_clip_omits_nothing_that_the_terminal_draws(name):
-    assert omissions(web_page(load(name)), await pictures_in_terminal(built_in(name))) == {}
+    assert omissions(page_of(name), await pictures_of(name)) == {}
 
 
 @pytest.mark.slow
@@ -107,19 +124,22 @@ def test_a_clip_has_the_inspector_with_the_state_of_the_node():
 
 
 @pytest.mark.slow
+@pytest.mark.usefixtures("_nothing_is_news")
 @pytest.mark.parametrize(("name", "subject"), [("modulo-and-ring", "a solid shape"), ("raft-election", "■")])
 async def test_clips_of_the_dashboards_narrow_tile_are_found_to_omit_the_ring_and_the_votes(name, subject, monkeypatch):
+    pictures = await pictures_of(name)
     monkeypatch.setattr(lesson_frames, "COLUMNS", 48)
     monkeypatch.setattr(lesson_frames, "ROWS", 21)
     monkeypatch.setattr(lesson_frames, "with_strip", lambda *_, **__: {layout.tile_id(0): Region(0, 1, 48, 21)})
     monkeypatch.setattr(lesson_camera, "staging_of", lambda *_, **__: None)
-    omitted = omissions(web_page(load(name)), await pictures_in_terminal(built_in(name)))
+    omitted = omissions(web_page(load(name)), pictures)
     assert subject in set().union(*omitted.values())
 
 
 @pytest.mark.slow
+@pytest.mark.usefixtures("_nothing_is_news")
 def test_the_picture_for_a_phone_is_narrower_but_keeps_the_ring():
-    scenes = scenes_in(web_page(load("modulo-and-ring")))
+    scenes = scenes_in(page_of("modulo-and-ring"))
     with_ring = [scene for scene in scenes if "a solid shape" in contents(scene.frames[0])]
     assert len(with_ring) > len(scenes) / 2
     assert all("a solid shape" in contents(scene.phone_frames[0]) for scene in with_ring)
@@ -147,5 +167,7 @@ def test_the_text_in_clips_has_the_contrast_of_level_aa(name):
 
 @pytest.mark.slow
 def test_the_terminals_own_colours_are_found_to_miss_level_aa(monkeypatch):
+    lesson = written(f"{ELECT}Look.\n", "[cluster]\nnodes = 3\n").lesson
+    assert not faint_cells(unpacked(web_page(lesson), "data-clips"))
     monkeypatch.setattr(cells, "legible", lambda color, ground: color)
-    assert faint_cells(unpacked(web_page(load("zab")), "data-clips"))
+    assert faint_cells(unpacked(web_page(lesson), "data-clips"))

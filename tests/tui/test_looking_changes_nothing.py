@@ -103,10 +103,10 @@ def watch_until(board, end, chance, walks=()):
         stride *= 4
 
 
-def digests_of(recording):
-    """By the way in which the run was played."""
+def on_screen(recording):
+    """Return the digests by the way in which the screen has played the run, and the screen's own recording."""
     chance = random.Random(recording.seed)
-    found = {"unwatched": unwatched(recording), "restored often": through_keyframes(recording, 10)}
+    found = {}
     with pytest.MonkeyPatch.context() as patch:
         history = History(patch)
         with closing(Watched(run=new_cluster_run(recording.spec, recording.seed, AUTOMATIC, paused=True))) as board:
@@ -125,7 +125,13 @@ def digests_of(recording):
             board.run.arrive(within=recording.until)
             watch_until(board, recording.until, chance)
             found["gone back and forth"] = history.digest(board.run)
-            shown = board.run.session.recording()
+            return found, board.run.session.recording()
+
+
+def digests_of(recording):
+    """By the way in which the run was played."""
+    found, shown = on_screen(recording)
+    found |= {"unwatched": unwatched(recording), "restored often": through_keyframes(recording, 10)}
     origin = origin_of(shown)
     found["checked"] = origin.digest
     divergence = playable(str(keep_recording(shown, origin))).saved_run
@@ -159,6 +165,8 @@ def test_a_view_that_decides_the_order_of_messages_is_noticed(monkeypatch):
         session.run_until(at * MS)
         session.do(command)
     session.run_until(4_500 * MS)
-    assert len(set(digests_of(session.recording()).values())) == 1
+    recording = session.recording()
+    assert len(set(digests_of(recording).values())) == 1
     monkeypatch.setattr(Ownership, "strays", property(Ownership.strays_to_send))
-    assert len(set(digests_of(session.recording()).values())) > 1
+    digests, _ = on_screen(recording)
+    assert digests["drawn"] != unwatched(recording)

@@ -60,14 +60,14 @@ class Window:
         fcntl.ioctl(self.master, termios.TIOCSWINSZ, struct.pack("HHHH", height, width, 0, 0))
 
 
-@pytest.mark.slow
 @pytest.mark.terminal
-def test_bytes_that_no_keyboard_sends_break_no_terminal(tmp_path: Path) -> None:
+@pytest.mark.parametrize("count", cases(slow=[50], long=[150]))
+def test_bytes_that_no_keyboard_sends_break_no_terminal(tmp_path: Path, count: int) -> None:
     rng, window = Random(0), Window(tmp_path)
     before = termios.tcgetattr(window.master)
     window.read(until=b"nodes")
     assert b"nodes" in window.seen
-    for _ in range(150):
+    for _ in range(count):
         os.write(window.master, noise(rng))
         if rng.random() < 0.1:
             window.resize(rng.randint(1, 250), rng.randint(1, 80))

@@ -6,6 +6,7 @@ import signal
 import stat
 import sys
 from contextlib import suppress
+from functools import cache
 from pathlib import Path
 from random import Random
 
@@ -51,6 +52,7 @@ WALKTHROUGH = """\
 # tiles: ring
 set services=["raft", "ring"]
 set nodes=3
+set ring.preloaded_keys=0
 seed 4
 
 # Next, a client books a seat.
@@ -148,7 +150,7 @@ async def restart(app, pilot):
     app.main.run.paused = True
 
 
-@pytest.mark.parametrize("seed", cases(slow=[1, 2], long=range(3, 60)))
+@pytest.mark.parametrize("seed", cases(slow=[2], long=[1, *range(3, 60)]))
 def test_every_note_of_a_random_session_ends_up_in_a_script_that_runs(user, seed, monkeypatch):
     draw = Random(seed)
     notes = set()
@@ -240,11 +242,17 @@ async def test_a_save_in_the_past_keeps_the_later_notes():
     assert notes_in([Path("mine.chaos")]) == {"Earlier.", "Later."}
 
 
+@cache
+def run_of(script):
+    """Return a script's finished run. Many ways of saving write the same script."""
+    return played(read_file(script, "a.chaos"))
+
+
 def comments_of(script):
     """Return a script's title, introduction and tiles, and its captions with the instants at which they stop."""
     scenario = read_file(script, "a.chaos")
     commentary = commentary_of(script)
-    stops = [(stop.position.at, stop.text) for stop in stops_at(commentary.captions, played(scenario))]
+    stops = [(stop.position.at, stop.text) for stop in stops_at(commentary.captions, run_of(script))]
     return scenario.question, commentary.introduction, tiles_in(script), stops
 
 
@@ -297,6 +305,7 @@ QUESTION = "# ```predict\n# Up?\n# - Yes. {up(old)}\n#   why Not\n#     killed.\
 ASKING = f"""\
 set services=["ring", "raft"]
 set nodes=3
+set ring.preloaded_keys=0
 let old = leader(raft)
 # zoom: raft
 # A crash.
@@ -306,6 +315,7 @@ wait 20ms
 """
 
 
+@cache
 def questions_of(script):
     """Return each question of a script with its answer, and the tiles of its scene."""
     lesson = walkthrough_of(script).lesson
@@ -358,7 +368,7 @@ expect outage() < 3s
 
 def outcome_of(script):
     """Return what a script expects of its run, the results of its checks, and the values that it shows."""
-    run = played(read_file(script, "a.chaos"))
+    run = run_of(script)
     claims = [(claim.at, claim.held) for claim in run.script.claims]
     return run.scenario.expect, claims, [block.answer for block in run.script.shown], run.script.sometimes
 
@@ -384,6 +394,7 @@ EVERYTHING = f"""\
 # tiles: raft
 set services=["ring", "raft"]
 set nodes=3
+set ring.preloaded_keys=0
 set expect.settle=7s
 set expect.may_fail=liveness
 wait 600ms
@@ -487,7 +498,7 @@ def test_the_script_of_a_recording_continues_unless_its_branch_had_left_it(user,
     recordings = {len(read_stored(str(file)).recording.interventions): file for file in saved_files("*.json")}
     use_dashboard(user, opening_of(str(recordings[2])), "go +200ms", "save again.chaos")
     script = Path("again.chaos").read_text()
-    assert len(played(read_file(script, "a.chaos")).recording_before_settling.interventions) == commands
+    assert len(run_of(script).recording_before_settling.interventions) == commands
     assert questions_of(script) == questions_of(EVERYTHING)
 
 

@@ -4,7 +4,9 @@ from pathlib import Path
 from random import Random
 
 import pytest
+from helpers.cheap_runs import replayed_digest
 from helpers.screen.piloting import answer, opened, press
+from helpers.screen.started import showing
 from helpers.tiers import cases
 
 from playground.cluster.session import Session
@@ -37,7 +39,7 @@ def captions_of(script):
     return [Caption(*stop.position, stop.text) for stop in stops], run
 
 
-@pytest.mark.parametrize("seed", cases(quick=[1, 2], slow=range(3, 16), long=range(16, 100)))
+@pytest.mark.parametrize("seed", cases(quick=[1, 2], slow=range(3, 6), long=range(6, 100)))
 def test_drawn_notes_come_back_at_their_positions_and_change_neither_digest_nor_verdict(seed):
     draw = Random(seed)
     session = Session(small_cluster(), seed)
@@ -68,7 +70,7 @@ def test_a_note_does_not_turn_a_pending_trigger_into_a_failure():
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("seed", cases(slow=[1, 2, 3], long=range(4, 20)))
+@pytest.mark.parametrize("seed", cases(slow=[1], long=range(2, 20)))
 async def test_a_saved_branch_has_exactly_the_notes_of_its_own_history(seed):
     draw = Random(seed)
     expected = []
@@ -92,12 +94,12 @@ async def test_a_saved_branch_has_exactly_the_notes_of_its_own_history(seed):
     assert [(caption.at, caption.text) for caption in captions] == expected
     run = Run.of(read_file(script, "mine.chaos"))
     run.play_to(recording.until)
-    assert run.digest == played(recording).digest
+    assert run.digest == replayed_digest(recording)
 
 
 @pytest.mark.slow
 async def test_a_note_follows_all_commands_of_one_key_and_quitting_keeps_it(tmp_path):
-    async with opened(spec=showcase()) as (app, pilot):
+    async with opened(spec=showing("ring", "broker")) as (app, pilot):
         await press(pilot, "n")
         assert "Esc and then S" in answer(app, "note A node was added.")  # In the console, S is only a letter.
         commands = len(app.main.run.session.interventions)

@@ -3,6 +3,7 @@
 from math import inf
 
 import pytest
+from helpers.cheap_runs import bare
 from helpers.screen.kafka_output import DOWN, RUNNING, TOPICS, described, scenario_of, watched
 from helpers.screen.monkey import Monkey, await_answer, settle
 from helpers.screen.piloting import answer, without_frames
@@ -109,7 +110,7 @@ def test_a_saved_script_repeats_the_run_without_the_file(topics, appendix):
         board.do("heal", then=SECOND)
         shown = board.run.session.recording()
         script = Draft.of_screen(board.run, ("broker",)).completed().as_file().text
-    again = played(read_file(script, "saved.chaos")).recording
+    again = played(bare(read_file(script, "saved.chaos"))).recording
     assert (again.spec, again.seed) == (shown.spec, shown.seed)
     assert again.interventions[: len(shown.interventions)] == shown.interventions
 

@@ -4,7 +4,9 @@ import random
 from contextlib import suppress
 
 import pytest
+from helpers.cheap_runs import replayed_digest
 from helpers.play import FIRST_MOVE, MS, random_move
+from helpers.screen.started import showing
 from helpers.tiers import cases
 
 from playground.cluster.session import Session
@@ -12,7 +14,7 @@ from playground.config.default_cluster import named_cluster, showcase
 from playground.config.variation import varied
 from playground.debugger.sharing.as_script import as_file
 from playground.io.errors import BadInput
-from playground.runner.run import Run, played
+from playground.runner.run import Run
 from playground.scripts.files.scenario import read_file
 from tui.input.key_commands import CannotNow
 
@@ -34,7 +36,7 @@ def check_saved(recording, path="a.chaos"):
     text = as_file(recording, path)
     run = Run(read_file(text, path))
     run.play_to(recording.until)
-    assert run.digest == played(recording).digest, text
+    assert run.digest == replayed_digest(recording), text
     result = run.play().result()
     assert result.verdict == "pass", (text, [check for check in result.checks if check.verdict != "pass"])
     return text
@@ -48,7 +50,7 @@ def random_commands(chance, session):
     return [chance.choice(REQUESTS) + chance.choice(("", " on app1", " on app2"))]
 
 
-@pytest.mark.parametrize("seed", cases(slow=[1, 2, 3, 29], long=range(4, 29)))
+@pytest.mark.parametrize("seed", cases(slow=[2, 29], long=[1, *range(3, 29)]))
 def test_a_random_session_can_be_saved_at_any_moment(seed):
     chance = random.Random(seed)
     session = Session(production("ring", "raft", "broker") if seed % 4 == 0 else showcase(), seed)
@@ -64,9 +66,9 @@ def test_a_random_session_can_be_saved_at_any_moment(seed):
 @pytest.mark.parametrize(
     ("spec", "commands", "path"),
     [
-        (showcase(), ["keeper: delete /absent"], "a.chaos"),
+        (showing("raft", "keeper"), ["keeper: delete /absent"], "a.chaos"),
         (showcase(), ["keeper: delete /absent on app1"], "a.toml"),
-        (production("ring"), ["add node n6", "kill n6"], "a.chaos"),
+        (varied(production("ring"), ["nodes=3"]), ["add node n4", "kill n4"], "a.chaos"),
     ],
 )
 def test_a_request_that_fails_only_after_the_save_is_marked_refused(spec, commands, path):

@@ -5,6 +5,7 @@ from pathlib import Path
 from random import Random
 
 import pytest
+from helpers.cheap_runs import bare
 from helpers.screen.piloting import answer, opened, press
 from helpers.tiers import cases
 from msgspec.structs import replace
@@ -82,7 +83,7 @@ def assert_repeats(path, shown):
     assert run.digest == digest.hexdigest(), text
 
 
-@pytest.mark.parametrize("seed", cases(slow=[1, 2, 3], long=range(4, 150)))
+@pytest.mark.parametrize("seed", cases(slow=[1, 2], long=range(3, 150)))
 async def test_a_drawn_session_is_repeated_by_its_script_and_by_its_scenario(seed):
     draw = Random(seed)
     app = PlaygroundApp(MainScreen(drawn_run(draw), Config()))
@@ -139,6 +140,6 @@ async def test_a_saved_script_gets_no_wait_before_its_first_step(script):
 
 def test_a_script_that_an_earlier_release_saved_still_waits_for_its_shutdown():
     header = '# Written by playground 2.0.0\nuse production\nset services=["broker"]\nset nodes=3\n'
-    run = Run(read_file(f"{header}at 100ms shut down n2 --whole\nexpect not up(n2)\n", "a.chaos"))
+    run = Run(bare(read_file(f"{header}at 100ms shut down n2 --whole\nexpect not up(n2)\n", "a.chaos")))
     run.script.play()
     assert [claim.held for claim in run.script.claims] == [True]

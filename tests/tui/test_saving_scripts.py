@@ -6,6 +6,7 @@ from io import StringIO
 from pathlib import Path
 
 import pytest
+from helpers.cheap_runs import replayed_digest, unmeasured
 from helpers.play import random_play
 from helpers.screen.piloting import answer, opened, press
 from helpers.tiers import cases
@@ -35,7 +36,7 @@ pytestmark = pytest.mark.slow
 
 
 def digest_of(path, until):
-    running = Run.of(load(path))
+    running = Run.of(unmeasured(load(path)))
     running.play_to(until)
     return running.digest
 
@@ -55,7 +56,7 @@ async def test_each_key_becomes_a_line_and_the_script_has_the_same_digest():
     steps = Path("session-2.chaos").read_text().partition("\n\n")[2].splitlines()
     assert steps == ["at 1s kill n1", "at 1s add node", "at 1s add node", "at 1s add consumer", "wait 500ms"]
     assert Path("session.chaos").read_text() == "mine"
-    assert digest_of("session-2.chaos", run.until) == digest_of("mine.toml", run.until) == played(run).digest
+    assert digest_of("session-2.chaos", run.until) == digest_of("mine.toml", run.until) == replayed_digest(run)
 
 
 def test_other_settings_and_a_node_for_one_service_are_written_out():
@@ -65,7 +66,7 @@ def test_other_settings_and_a_node_for_one_service_are_written_out():
     session.run_until(700_000)
     Path("a.chaos").write_text(script := script_of_run(session.recording()))
     assert {"set broker.min_insync_replicas=1", "at 600ms ring: add node n4 on app1"} <= {*script.splitlines()}
-    assert digest_of("a.chaos", 700_000) == played(session.recording()).digest
+    assert digest_of("a.chaos", 700_000) == replayed_digest(session.recording())
 
 
 @pytest.mark.parametrize(
@@ -94,7 +95,7 @@ def test_one_use_line_and_the_same_actions_repeat_random_play(seed):
     # On the dashboard's cluster, a person who types the same lines gets the same run.
     is_typed = seed % 2 == 1
     Path("a.chaos").write_text(f"use {name}\nseed {seed}\n{steps}" if is_typed else f"{header}\n{steps}")
-    assert digest_of("a.chaos", run.until) == played(run).digest
+    assert digest_of("a.chaos", run.until) == replayed_digest(run)
 
 
 @pytest.mark.parametrize(("path", "settings"), [("a.toml", []), ("a.chaos", ["zones=3"]), ("a.toml", ["capacity=0"])])
@@ -146,7 +147,7 @@ def test_a_saved_partition_and_its_report_name_only_what_the_screen_has_shown():
     result = played(load("a.chaos")).result()
     assert not re.findall(r"\b(?:c[3-7]|paxos|keeper)\b", script + report_of(result)), script + report_of(result)
     assert "paxos" in report_of(result, verbose=True)
-    assert digest_of("a.chaos", 900_000) == played(session.recording()).digest
+    assert digest_of("a.chaos", 900_000) == replayed_digest(session.recording())
     Path("a.chaos").write_text(script_of_run(session.recording(), seen=["paxos"]))
     assert in_background(load("a.chaos"), (), []) == ("keeper",)
 

@@ -145,10 +145,11 @@ QUICK = ("dashboard", "zoom", "lesson", "why", "help")
 
 
 def marks_of(screen: str, width: int) -> list[pytest.MarkDecorator]:
-    """Only the first three screens change their layout with the size. The larger pictures of the others are long."""
+    """Only the first three screens change their layout with the size. CI has the largest picture of the first."""
     if width == 80:
         return [] if screen in QUICK else [pytest.mark.slow]
-    return [pytest.mark.slow if screen in list(SCREENS)[:3] else pytest.mark.long]
+    in_ci = list(SCREENS)[: 3 if width == 120 else 1]
+    return [pytest.mark.slow if screen in in_ci else pytest.mark.long]
 
 
 CASES = [

@@ -3,6 +3,7 @@
 import pytest
 from helpers.call_order import calls, first_not_called, functions_named
 from helpers.screen.piloting import let_pass, newcomer, press
+from helpers.screen.started import showing
 
 A_REBALANCE = 6_000_000
 """Microseconds, enough to notice a death, count down and move the keys."""
@@ -10,7 +11,7 @@ A_REBALANCE = 6_000_000
 
 @pytest.mark.slow
 async def test_the_key_x_takes_the_way_that_the_page_describes():
-    app = newcomer()
+    app = newcomer(showing("ring"))
     async with app.run_test(size=(120, 36)) as pilot:
         await press(pilot, "escape")
         with calls() as called:

@@ -5,6 +5,7 @@ from helpers.lesson_pages import scenes_in
 from helpers.measured import scenario_of
 from helpers.screen.piloting import click_on
 from helpers.screen.readers import SIZES, reading, written
+from helpers.tiers import cases
 
 from playground.runner import Run
 from playground.teaching.lessons import Stage
@@ -46,7 +47,7 @@ def lower_pane(reader):
     return part.plain if part.region.area else ""
 
 
-@pytest.mark.parametrize("size", SIZES)
+@pytest.mark.parametrize("size", cases(slow=[pytest.param(SIZES[0])], long=map(pytest.param, SIZES[1:])))
 async def test_the_pane_shows_the_outcome_of_the_latest_command(size):
     async with reading(WalkthroughSession(walkthrough_of(SCRIPT), "my.chaos"), size) as reader:
         await reader.press("enter")

@@ -77,7 +77,7 @@ def test_a_kill_does_not_explain_the_timeouts_of_a_node_that_was_cut_off_before(
     assert "times out" not in text
 
 
-@pytest.mark.parametrize("seed", cases(quick=[0], slow=range(1, 6), long=range(6, 60)))
+@pytest.mark.parametrize("seed", cases(quick=[0], slow=[1, 2], long=range(3, 60)))
 def test_without_the_fault_that_a_row_names_its_timeout_does_not_come_at_that_instant(tmp_path, seed):
     random, service = Random(seed), ("raft", "ring", "broker")[seed % 3]
     session, nodes = started(tmp_path, service, seed)

@@ -14,9 +14,11 @@ from helpers.screen.boards import Watched
 from helpers.screen.costs import table_of
 
 from playground.cluster.recording import Recording
+from playground.debugger.saved_runs import CheckedReplay
+from playground.debugger.saved_runs.saving import OriginRecorder
 from playground.export.film.page import embed, render_film_page
 from playground.model.spec import Spec
-from playground.runner.run import played
+from playground.runner.run import Run, played
 from playground.scripts.files.scenario import load, script_scenario
 from tui.live.pace import AUTOMATIC
 from tui.live.runs import scenario_run
@@ -33,8 +35,14 @@ def script():
 
 
 @pytest.fixture(scope="module")
-def exported(script):
-    return render_film_page({"main": script}, "Lost writes")
+def replay(script):
+    recorder = OriginRecorder(script.spec, whole=False)
+    return CheckedReplay(played(script, recorder.observers), recorder)
+
+
+@pytest.fixture(scope="module")
+def exported(script, replay):
+    return render_film_page({"main": script}, "Lost writes", replays={"main": replay})
 
 
 def branch_of(html):
@@ -64,8 +72,9 @@ def test_the_table_has_the_cells_of_the_dashboard(script, exported):
         assert [words(cell, "; ") for cell in action["cells"]] == [row[service] for service in services]
 
 
-def test_the_totals_and_the_last_tile_have_the_lost_writes_of_the_report(script, exported):
-    metrics = played(script).result().figures
+def test_the_totals_and_the_last_tile_have_the_lost_writes_of_the_report(replay, exported):
+    run, _ = replay
+    metrics = run.result().figures
     lost = metrics["broker"].lost_writes
     board = branch_of(exported)["board"]
     ring, _, broker = board["impact"]["totals"]
@@ -75,8 +84,9 @@ def test_the_totals_and_the_last_tile_have_the_lost_writes_of_the_report(script,
     assert f" {lost} acknowledged writes lost" in last_picture(board, 2)
 
 
-def test_the_page_ends_at_the_last_step_without_the_requests_of_the_final_checks(script, exported):
-    assert any(command.is_request for command in played(script).recording.interventions)
+def test_the_page_ends_at_the_last_step_without_the_requests_of_the_final_checks(replay, exported):
+    run, _ = replay
+    assert any(command.is_request for command in run.recording.interventions)
     branch = branch_of(exported)
     actions = [at for at, service, _, _ in branch["board"]["story"] if not service]
     assert (branch["until"], actions) == (LAST_STEP, [1_000_000, 3_000_000])
@@ -105,6 +115,7 @@ def test_what_only_the_final_checks_find_is_shown_at_the_last_step():
 
 
 SAVED_PLAY = """use screen-with-capacity
+set services=["ring", "raft", "broker"]
 at 1s partition n3 n5 app2 | *
 at 1.5s ring: put fruit "apple" on app1
 at 2s ring: get fruit on app2
@@ -126,19 +137,22 @@ def test_a_dashboard_run_has_the_tiles_of_the_dashboard_and_those_that_its_comma
     quiet = script_scenario("use screen\nwait 500ms\n", "quiet", "quiet")
     asking = script_scenario("use screen\nwait 500ms\npaxos: put x 1\nwait 100ms\n", "asking", "asking")
     assert len(quiet.spec.services) == 5
-    for scenario, count in ((quiet, 3), (asking, 4)):
-        recording = played(scenario).recording_before_settling
+    for scenario, until, count in ((quiet, 500_000, 3), (asking, 600_000, 4)):
+        run = Run(scenario)
+        run.play_to(until)
+        recording = run.recording
         assert (
             len(tiles_of(render_film_page({"main": scenario}, "")))
             == len(tiles_of(render_film_page({"main": recording}, "")))
             == count
         )
-    assert tiles_of(render_film_page({"main": quiet}, "", tiles=("keeper", "raft"))) == ["keeper", "raft"]
+    assert tiles_of(render_film_page({"main": recording}, "", tiles=("keeper", "raft"))) == ["keeper", "raft"]
 
 
 def test_on_a_laptop_the_page_opens_at_the_first_action_with_the_whole_table_and_no_error(saved_play, tmp_path):
-    assert any(check.is_expected_failure for check in played(saved_play).result().checks)
-    (tmp_path / "run.html").write_text(render_film_page({"main": saved_play}, "Play"), encoding="utf-8")
+    page = render_film_page({"main": saved_play}, "Play")
+    assert any(verdict == "expected" for _, verdict, _ in branch_of(page)["checks"])
+    (tmp_path / "run.html").write_text(page, encoding="utf-8")
     edge = "document.querySelector('{}').getBoundingClientRect().{}".format
     with chromium(tmp_path / "profile") as browser:
         browser.open((tmp_path / "run.html").as_uri(), 1280, 800)

@@ -5,7 +5,6 @@ import tarfile
 from contextlib import closing
 from functools import cache
 from itertools import chain
-from operator import itemgetter
 from pathlib import Path
 
 import msgspec
@@ -19,6 +18,8 @@ from playground.teaching.lessons.attempt import read_attempt
 from playground.teaching.lessons.grading import grade
 from playground.teaching.lessons.stored_marks import are_possible
 
+load = cache(library.load)
+
 RELEASED = Path(__file__).parents[2] / "released"
 RECORDS = {
     (file.parent.name, json.loads(line)["lesson"]): line
@@ -26,8 +27,6 @@ RECORDS = {
     for line in file.read_text("utf-8").splitlines()
 }
 PREVOTE = json.loads((RELEASED / "28f93e45" / "prevote-record.json").read_bytes())
-
-load = cache(library.load)
 
 
 @pytest.fixture
@@ -39,20 +38,37 @@ def graded(tmp_path):
     return graded
 
 
-def one_for_each(aspect):
-    """Of the records that agree in this aspect, only the first. Most lessons are solved alike in every release."""
+def one_for_each(*fields):
+    """Of the records that agree in these fields, only the first. Most lessons are solved alike in every release."""
     found = {}
     for key, line in RECORDS.items():
         record = json.loads(line)
-        found.setdefault(repr((record["lesson"], aspect(record))), key)
+        found.setdefault(repr([record[field] for field in fields]), key)
     return list(found.values())
 
 
 FORMATS = [key for key in RECORDS if key[1] == "first-look"]
-DISTINCT = [key for key in one_for_each(itemgetter("moves", "marks", "edition")) if key not in FORMATS]
+SOLUTIONS = [key for key in one_for_each("lesson", "moves", "marks") if key not in FORMATS]
+EDITIONS = [key for key in one_for_each("lesson", "moves", "marks", "edition") if key not in FORMATS + SOLUTIONS]
 
 
-@pytest.mark.parametrize(("release", "name"), cases(slow=FORMATS + DISTINCT))
+@pytest.mark.slow
+def test_every_record_has_reached_all_goals_of_its_edition():
+    for (release, name), line in RECORDS.items():
+        attempt = read_attempt(line, name)
+        score = attempt.score(library.released(name, attempt.edition))
+        assert score.reached == score.goals, (release, name)
+
+
+@pytest.mark.slow
+def test_no_stored_record_is_taken_for_a_forgery_if_its_run_changes():
+    unfinished = (file.read_text("utf-8").splitlines() for file in RELEASED.glob("*/half-way/records.jsonl"))
+    for line in chain(RECORDS.values(), *unfinished):
+        attempt = read_attempt(line, "record")
+        assert are_possible(attempt, library.released(attempt.lesson, attempt.edition)), line
+
+
+@pytest.mark.parametrize(("release", "name"), cases(slow=FORMATS + SOLUTIONS + EDITIONS))
 def test_a_record_of_the_lessons_own_solution_keeps_its_marks(release, name, graded):
     record = json.loads(RECORDS[release, name])
     result = graded(record)

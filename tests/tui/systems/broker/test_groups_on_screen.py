@@ -46,11 +46,11 @@ def reported(text):
 
 @pytest.mark.slow
 def test_every_size_of_the_tile_has_the_unread_time_of_the_report_until_that_is_old():
-    text = f"{BROKER}wait 1s\nadd consumer\nwait 14s\n"
+    text = f"{BROKER}wait 1s\nadd consumer\nwait 3s\n"
     group = reported(text)["billing"]
     ended = max(pause.until for pause in group.pauses)
     time = lasting(group.longest_unread)
-    with watching(text) as board:
+    with watching(f"{text}wait 11s\n") as board:
         board.run.run_to(ended + SECOND)
         for size in (SMALL_TILE, TILE, SMALL_ZOOM, ZOOM):
             picture = text_of(board, "broker", size)
@@ -76,10 +76,10 @@ def test_the_healthy_group_has_a_line_beside_the_lanes_of_the_stalled_one():
 
 @pytest.mark.slow
 def test_skipped_records_appear_with_their_cause_and_are_no_catching_up():
-    text = f"{KAFKA}set metadata.max.age.ms=6000\nwait 1s\nadd 3 partitions\nwait 20s\n"
+    text = f"{KAFKA}set metadata.max.age.ms=6000\nwait 1s\nadd 3 partitions\nwait 9s\n"
     (incident,) = reported(text)["billing"].of_kind(GroupIncidentKind.SKIPPED)
     records = f"{incident.records} records"
-    with watching(text) as board:
+    with watching(f"{text}wait 11s\n") as board:
         for at in (incident.until + SECOND, incident.until + RECENT + SECOND):
             board.run.run_to(at)
             assert f"{records} skipped" in text_of(board, "broker")

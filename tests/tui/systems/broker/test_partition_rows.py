@@ -206,7 +206,7 @@ def given(*commands):
     return lambda _: [[each] for each in commands]
 
 
-@pytest.mark.parametrize("seed", cases(slow=[1, 2, 3], long=range(4, 30)))
+@pytest.mark.parametrize("seed", cases(slow=[2, 3], long=[1, *range(4, 30)]))
 def test_rows_and_line_are_true_on_drawn_sequences(seed):
     assert check(drawn_moves(seed))
 

@@ -188,7 +188,7 @@ def play_drawn(seed):
                         check_arcs(board, canvas)
 
 
-@pytest.mark.parametrize("seed", cases(slow=range(1, 5), long=range(5, 40)))
+@pytest.mark.parametrize("seed", cases(slow=[1], long=range(2, 40)))
 def test_arcs_bars_and_line_are_true_after_drawn_actions(seed):
     play_drawn(seed)
 
