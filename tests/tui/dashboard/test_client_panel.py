@@ -219,7 +219,7 @@ def assert_verdicts_match_the_checkers(panel):
         assert (counts[Verdict.LOST], counts[Verdict.STALE]) == (harm.lost, harm.stale), service
 
 
-@pytest.mark.parametrize("seed", cases(slow=[2], long=[1, *range(3, 20)]))
+@pytest.mark.parametrize("seed", cases(slow=[2, 3], long=[1, *range(4, 20)]))
 def test_verdicts_match_the_checkers_on_drawn_faults_and_requests(seed):
     panel = drawn_run(seed)
     assert_verdicts_match_the_checkers(panel)

@@ -20,6 +20,7 @@ from tui.drawing.style import Look
 from tui.input.actions import add_machine
 from tui.live.pace import AUTOMATIC
 from tui.live.runs import scenario_run
+from tui.tiles.log_grid import CONFLICT
 
 MS = 1_000
 
@@ -453,3 +454,25 @@ def test_a_write_that_its_coordinator_brings_back_is_no_longer_counted_as_lost()
         lost = harm.lost
         board.do(f"restart {first}", then=1_000 * MS)
         assert (harm.regained > 0, harm.lost) == (True, lost - harm.regained)
+
+
+LARGE_TILE = (66, 38)
+"""That of a screen of 200x60."""
+
+
+@pytest.mark.slow
+def test_a_large_tile_counts_the_conflicting_entries_of_a_deposed_leader_that_are_out_of_sight():
+    with closing(watching("raft")) as board:
+        board.do(f"partition {board.run.session.leader('raft')} app2 | *", "raft: put x 1 on app2", then=5_000 * MS)
+        assert re.search(rf"{CONFLICT} last \d+ ", board.text("raft", LARGE_TILE))
+
+
+@pytest.mark.slow
+def test_a_large_tile_says_that_a_replica_on_a_new_node_is_arriving():
+    with closing(watching("ring", "broker")) as board:
+        board.do(*add_machine(board.run.session).commands)
+        seen = ""
+        for _ in range(10):
+            board.do(then=100 * MS)
+            seen += board.text("broker", LARGE_TILE)
+        assert re.search("n6.*arriving", seen)
