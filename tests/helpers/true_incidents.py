@@ -1,6 +1,6 @@
 """Holds the record of a run's incidents against its history, its views and its reruns.
 
-Each function yields what it finds untrue, except for `agreement_with_reruns`.
+Each function yields what it finds untrue, except for the two that rerun.
 """
 
 from collections import Counter
@@ -15,6 +15,8 @@ from playground.report.json_report import report_facts
 from playground.report.report import report_of
 from playground.runner.leaving_out import Rerun
 
+GONE = 0.5
+"""An outage goes if at most this fraction of its downtime stays."""
 NEEDED_FOR = 0.1
 """A fault counts as needed if an outage loses at least this fraction of its downtime without it."""
 
@@ -100,27 +102,36 @@ def results_that_steps_must_not_change(result):
     }
 
 
-def agreement_with_reruns(run, result):
-    """Yield each outage that has faults, whether it goes without all of them, and whether it needs each of them.
-
-    An outage goes if it loses half of its downtime. Other faults keep their targets and times.
-    """
+def going_without_faults(run, result):
+    """Yield for each outage that has faults whether it goes without all of them."""
     reruns = {}
+    for outage, faults in _outages_with_faults(result):
+        yield _remaining(run, outage, faults, reruns) <= GONE
 
-    def remaining(outage, faults):
-        if faults not in reruns:
-            reruns[faults] = Rerun.of(run, faults).play()[0]
-        log = reruns[faults].experiences(outage.service)[outage.service].log
-        intervals = [*log.outages, *log.unasked, *log.of_clients.get(outage.period.client, ())]
-        down = sum(
-            covered(own.since, own.until, (other for other in intervals if other.part == own.part))
-            for own in outage.intervals
-        )
-        return down / sum(own.length for own in outage.intervals)
 
+def agreement_with_reruns(run, result):
+    """Yield each outage that has faults, whether it goes without all of them, and whether it needs each of them."""
+    reruns = {}
+    for outage, faults in _outages_with_faults(result):
+        needs_each = all(_remaining(run, outage, (fault,), reruns) <= 1 - NEEDED_FOR for fault in faults)
+        yield outage, _remaining(run, outage, faults, reruns) <= GONE, needs_each
+
+
+def _outages_with_faults(result):
     for record in result.overview.incidents.values():
         for outage in record.outages:
-            faults = tuple(fault for fault in outage.faults if fault.is_command)
-            if faults:
-                needs_each = all(remaining(outage, (fault,)) <= 1 - NEEDED_FOR for fault in faults)
-                yield outage, remaining(outage, faults) <= 0.5, needs_each
+            if faults := tuple(fault for fault in outage.faults if fault.is_command):
+                yield outage, faults
+
+
+def _remaining(run, outage, without, reruns):
+    """The share of the outage's downtime that stays without these faults. The others keep their targets and times."""
+    if without not in reruns:
+        reruns[without] = Rerun.of(run, without).play()[0]
+    log = reruns[without].experiences(outage.service)[outage.service].log
+    intervals = [*log.outages, *log.unasked, *log.of_clients.get(outage.period.client, ())]
+    down = sum(
+        covered(own.since, own.until, (other for other in intervals if other.part == own.part))
+        for own in outage.intervals
+    )
+    return down / sum(own.length for own in outage.intervals)

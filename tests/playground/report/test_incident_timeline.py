@@ -44,7 +44,7 @@ pytestmark = pytest.mark.slow
 RAFT = 'services=["raft"]'
 BROKER = 'services=["broker"]'
 TWO_FAULTS = "wait 1s\nkill leader\nwait 2s\npartition n1 n2 | n3 n4 n5\nwait 2s\n"
-SEEDS = cases(slow=[3, 7], long=[1, 2, *range(8, 40)])
+SEEDS = cases(slow=[1, 7], long=[2, 3, *range(8, 40)])
 
 
 def drawn(seed):

@@ -220,7 +220,7 @@ def arrivals_under_steps(result, service):
     return sum(move.moved for reaction in reactions for move in reaction.moves if move.kind.is_data)
 
 
-@pytest.mark.parametrize("seed", cases(slow=[1, 2], long=range(3, 40)))
+@pytest.mark.parametrize("seed", cases(slow=[1], long=range(2, 40)))
 def test_the_sentences_on_changes_of_members_agree_with_the_tables(seed):
     text = members_script(seed)
     _, result = lean_script(text, seed=seed)

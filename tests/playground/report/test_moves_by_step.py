@@ -35,7 +35,7 @@ def drawn_script(seed):
     return "".join(f"{step}\nwait {chance.choice((300, 300, 1_200, 2_400))}ms\n" for step in chosen) + "wait 4s"
 
 
-@pytest.mark.parametrize("seed", cases(slow=[1, 2, 3], long=range(4, 40)))
+@pytest.mark.parametrize("seed", cases(slow=[1], long=range(2, 40)))
 def test_a_step_gets_only_the_moves_of_the_node_that_it_adds_removes_or_kills(seed):
     moves, steps, removals = attributed(f"set nodes=7\n{drawn_script(seed)}", seed=seed)
     parts = [part for _, own in steps for part in own]

@@ -19,12 +19,12 @@ from tests.helpers.tiers import cases
 
 SHORT_QUEUES = (72, True)
 """A script whose bandwidth limit delays requests between two samples of the links."""
-QUICK_SCRIPTS = [(1, False), (4, True)]
 SLOW_SCRIPTS = [(3, False), (5, True), (9, True), (13, True), SHORT_QUEUES]
+FURTHER_SCRIPTS = [*product((2, 4, 5, *range(17, 80)), [False]), *product(range(6, 80), [True])]
 SCRIPTS = cases(
-    quick=QUICK_SCRIPTS,
+    quick=[(1, False), (4, True)],
     slow=SLOW_SCRIPTS,
-    long=[script for script in product(range(2, 80), (False, True)) if script not in (*QUICK_SCRIPTS, *SLOW_SCRIPTS)],
+    long=[script for script in FURTHER_SCRIPTS if script not in SLOW_SCRIPTS],
 )
 CONSUMER_OPERATIONS = ("poll", "commit")
 

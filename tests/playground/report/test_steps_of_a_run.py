@@ -11,7 +11,7 @@ from playground.report.results import results_of
 
 pytestmark = pytest.mark.slow
 
-SEEDS = cases(slow=[1, 2], long=range(3, 40))
+SEEDS = cases(slow=[1], long=range(2, 40))
 
 
 def entries(result):

@@ -11,6 +11,7 @@ from helpers.tiers import cases
 from msgspec.structs import replace
 
 from playground.checks.findings import Findings
+from playground.experiments.sweeps.unmeasured import without_unused_meters
 from playground.runner.run import played
 from playground.scripts.files.scenario import load, read_scenario
 from playground.system_api.planted_bugs.catalogue import planted_bug
@@ -186,7 +187,7 @@ def scenario_for(function: str):
 @pytest.mark.parametrize("seed", cases(slow=[1], long=[2]))
 @pytest.mark.parametrize("function", CHANGES)
 def test_an_invariant_notices_a_bug_that_is_not_among_the_planted_ones(function: str, seed: int) -> None:
-    scenario, sentence = scenario_for(function), CHANGES[function][2]
+    scenario, sentence = without_unused_meters(scenario_for(function)), CHANGES[function][2]
     assert finding("lemmas", scenario, seed) == ""
     with changed(function):
         assert sentence in finding("lemmas", scenario, seed)

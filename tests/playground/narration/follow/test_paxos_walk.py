@@ -125,7 +125,7 @@ def untrue_steps(seed):
     return false_steps(session, evidence, CLAIMS, drive)
 
 
-@pytest.mark.parametrize("seed", cases(quick=[1], slow=[0, *range(2, 8)], long=range(8, 24)))
+@pytest.mark.parametrize("seed", cases(quick=[1], slow=[4], long=[0, 2, 3, *range(5, 24)]))
 def test_each_sentence_on_a_leader_is_true_under_random_faults(seed):
     assert untrue_steps(seed) == []
 

@@ -272,7 +272,7 @@ def untrue_steps(seed):
     return [text for text, verdict in verdicts if not verdict]
 
 
-@pytest.mark.parametrize("seed", cases(quick=[1], slow=[0, 2, 3, 4], long=range(5, 40)))
+@pytest.mark.parametrize("seed", cases(quick=[1], slow=[3, 4], long=[0, 2, *range(5, 40)]))
 def test_each_sentence_is_true_of_the_run_under_random_faults(seed):
     assert untrue_steps(seed) == []
 

@@ -4,7 +4,7 @@ from functools import cache
 from itertools import product
 
 import pytest
-from helpers.measured import figures_after, scenario_of
+from helpers.measured import figures_after, lean_scenario, scenario_of
 from helpers.tiers import cases
 
 from algorithms.units import MS, SECOND
@@ -68,7 +68,10 @@ ON_CLIENTS = ("partition", "isolate", "mute", "deafen", *ON_LINKS)
 
 
 def scenario(system, steps):
-    return scenario_of(f'use production\nset services=["{system}"]\nset nodes=3\n{steps}\nwait 2s\n')
+    """Only the requests of producers make an outage of a broker, so it has consumers only for a fault of theirs."""
+    settings = ["consumers=0"] if system == "broker" and "consumer" not in steps else []
+    read = scenario_of if "power-loss" in steps else lean_scenario  # Invariants see few power losses elsewhere.
+    return read(f'use production\nset services=["{system}"]\nset nodes=3\n{steps}\nwait 2s\n', *settings)
 
 
 @cache

@@ -1,7 +1,7 @@
 """A cause names the disk, node or link that requests had to pass, and no other."""
 
 import pytest
-from helpers.measured import MS, scenario_of, toml_scenario
+from helpers.measured import MS, lean_scenario, scenario_of, toml_scenario
 from helpers.outage_histories import NO_MAJORITY, interval, servers, witness_of
 
 from algorithms.units import SECOND
@@ -136,6 +136,6 @@ def test_consumers_that_wait_for_their_old_coordinator_name_it():
 @pytest.mark.slow
 @pytest.mark.parametrize("setting", ["", "set log.flush.interval.messages=1\n"])
 def test_the_page_cache_is_mentioned_exactly_if_a_slow_disk_has_no_impact_on_kafka(setting):
-    result = Run(scenario_of(f"{KAFKA}{setting}disk n3 slow 1s for 1s\n")).play().result()
+    result = Run(lean_scenario(f"{KAFKA}set consumers=0\n{setting}disk n3 slow 1s for 1s\n")).play().result()
     is_mentioned = "page-cache" in [warning.topic for warning in result.shortfalls]
     assert is_mentioned == (result.figures["broker"].slow == 0) == (not setting)

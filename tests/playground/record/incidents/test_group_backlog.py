@@ -1,7 +1,7 @@
 """A group's lag is the work that its applications have not started, and the report says what a group did not read."""
 
 import pytest
-from helpers.measured import MS, SECOND, flowing, script
+from helpers.measured import MS, SECOND, flowing, lean_script, script
 
 from playground.health.group_history import LaneState, Pause
 from playground.record.incidents.group_record import GroupIncidentKind
@@ -66,8 +66,10 @@ def test_pauses_that_follow_each_other_do_not_read_as_a_full_stop(starts, in_tur
 
 @pytest.mark.slow
 def test_the_headline_has_new_partitions_that_had_no_consumer():
-    header = 'use production\nset services=["broker"]\nset nodes=3\nset metadata.max.age.ms=15000\n'
-    _, result = script(f"{header}wait 5s\nadd 2 partitions\nwait 20s\n")
+    header = (
+        'use production\nset services=["broker"]\nset nodes=3\nset workload.rate=3\nset metadata.max.age.ms=15000\n'
+    )
+    _, result = lean_script(f"{header}wait 5s\nadd 2 partitions\nwait 20s\n")
     (group,) = result.overview.incidents["broker"].groups
     assert any("2 new partitions" in sentence for _, sentence in group_headline(group))
     _, (group,) = run("wait 1s\nkill c1\nwait 3s", "rebalance_protocol=eager")

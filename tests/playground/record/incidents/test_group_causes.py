@@ -1,7 +1,7 @@
 """Why a consumer group did not read: a member stopped, or the group waited for one."""
 
 import pytest
-from helpers.measured import MS, SECOND, script
+from helpers.measured import MS, SECOND, lean_script, unhealed
 
 from playground.health.group_history import Change
 from playground.record.incidents.group_record import GroupIncidentKind
@@ -13,8 +13,8 @@ KAFKA = 'use production\nset services=["broker"]\nset nodes=1\nset workload.rate
 STATIC_RESTART = f"{KAFKA}set group.instance.id=pod\nwait 6s\nkill c1 for 2s\nwait 3s"
 
 
-def group_of(text, *settings):
-    _, result = script(text, *settings)
+def group_of(text, *settings, play=unhealed):
+    _, result = play(text, *settings)
     (group,) = result.overview.incidents["broker"].groups
     return result, group
 
@@ -23,7 +23,7 @@ def group_of(text, *settings):
 
 
 def test_a_static_member_that_restarts_within_its_session_is_rejected_under_kip_848():
-    result, group = group_of(STATIC_RESTART, "group.protocol=consumer")
+    result, group = group_of(STATIC_RESTART, "group.protocol=consumer", play=lean_script)
     (kill,) = result.overview.faults
     (stop,) = group.of_kind(GroupIncidentKind.STOPPED_MEMBER)
     assert (stop.members, stop.cause, stop.lasts) == (("c1",), "UNRELEASED_INSTANCE_ID", True)
@@ -86,9 +86,9 @@ at 2000ms shut down n4 for 3500ms
 at 2500ms shut down c1 for 1s
 at 3500ms remove consumer
 at 4100ms kill n2 for 2000ms
-wait 6s"""
+wait 5s"""
 """The coordinator dies before c3 has left, so its successor waits for the session of c3."""
-STATIC_EXIT = 'set services=["broker"]\nset group.instance.id=pod\nwait 1s\nremove consumer\nwait 6s'
+STATIC_EXIT = 'set services=["broker"]\nset group.instance.id=pod\nwait 1s\nremove consumer\nwait 4s'
 """A static member that closes sends no LeaveGroup."""
 
 
@@ -142,7 +142,7 @@ wait 2s"""
 
 
 def test_overlapping_stalls_are_as_long_as_the_longest_and_not_as_their_union():
-    _, result = script(STAGGERED_STALLS, seed=5177)
+    _, result = unhealed(STAGGERED_STALLS, seed=5177)
     (group,) = result.overview.incidents["broker"].groups
     (incident,) = group.of_kind(GroupIncidentKind.STALLED_COMMITS)
     longest = max(stall.until - stall.since for stall in group.history.commit_stalls)

@@ -6,7 +6,7 @@ from functools import cache
 from itertools import pairwise
 
 import pytest
-from helpers.measured import MS, SECOND, scenario_of, script
+from helpers.measured import MS, SECOND, lean_script, scenario_of, unhealed
 from helpers.tiers import cases
 
 from algorithms.broker.commands import Polled
@@ -103,7 +103,7 @@ def watched(seed):
     return group, diaries
 
 
-DRAWN = cases(quick=[1], slow=[*range(2, 13), 59], long=[*range(13, 59), *range(60, 120)])
+DRAWN = cases(quick=[1], slow=[7, 10, 12, 59], long=[*range(2, 7), 8, 9, 11, *range(13, 59), *range(60, 120)])
 
 
 @pytest.mark.parametrize("seed", DRAWN)
@@ -154,7 +154,7 @@ def test_the_picture_marks_every_pause_and_no_other_and_fits_its_width(seed):
 
 
 def result_of(text):
-    return script(text.replace("; ", "\n"))[1]
+    return lean_script(text.replace("; ", "\n"))[1]
 
 
 def group_of(text, name="billing"):
@@ -187,20 +187,21 @@ def test_a_lag_is_charged_to_the_cut_that_lasts_and_not_to_a_brief_one_before_it
     assert lag.trigger.fault.targets == ("c2",)
 
 
-@pytest.mark.slow
-def test_a_clean_start_has_no_incidents_and_no_rebalances():
-    for seed, protocol in enumerate(2 * PROTOCOLS):
-        (group,) = script(f"{BROKER}{protocol}wait 2s", seed=seed)[1].overview.incidents["broker"].groups
-        assert (group.incidents, group.history.rebalance_count) == ([], 0)
+@pytest.mark.parametrize("seed", cases(slow=range(3), long=range(3, 6)))
+def test_a_clean_start_has_no_incidents_and_no_rebalances(seed):
+    (group,) = unhealed(f"{BROKER}{PROTOCOLS[seed % 3]}wait 2s", seed=seed)[1].overview.incidents["broker"].groups
+    assert (group.incidents, group.history.rebalance_count) == ([], 0)
 
 
 @pytest.mark.slow
 def test_an_eviction_counts_without_any_command_and_the_healing_has_its_own_duplicates():
-    text = f"{BROKER}set max.poll.interval.ms=1000; set broker.client.c2.process_time=400ms; wait 12s"
+    text = f"{BROKER}set nodes=3; set max.poll.interval.ms=1000; set broker.client.c2.process_time=400ms; wait 5s"
     group = group_of(text)
     figures = result_of(text).figures["broker"]
     evictions = [event for event in group.history.member_events if event.change is Change.EVICTED]
     assert {event.member for event in evictions} == {"c2"}
+    assert len(evictions) > 1
+    assert figures.read_twice_in_healing > 0
     assert group.history.rebalance_count >= len(evictions) - 1
     assert figures.read_twice - figures.read_twice_in_healing == group.count_records(GroupIncidentKind.DUPLICATES) > 0
 
@@ -231,7 +232,9 @@ def test_a_new_group_misses_the_earlier_records_only_if_it_starts_at_the_end(pol
 
 @pytest.mark.slow
 def test_commits_to_a_coordinator_without_power_stall_for_the_request_timeout():
-    group = group_of(f"{KAFKA}set request.timeout.ms=12000; at 4s power-loss coordinator; wait 25s")
+    group = group_of(
+        f"{KAFKA}set workload.rate=3; set request.timeout.ms=12000; at 4s power-loss coordinator; wait 25s"
+    )
     (stall,) = group.of_kind(GroupIncidentKind.STALLED_COMMITS)
     assert stall.trigger.fault.verb == "power-loss"
     assert 9 * SECOND <= stall.length <= (12 + 5 + 1) * SECOND  # The next automatic commit follows within 5 s.

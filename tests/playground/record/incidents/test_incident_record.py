@@ -2,11 +2,12 @@
 
 import pytest
 from helpers.drawn_scripts import overlapping_script, with_needless_step
-from helpers.measured import MS, SECOND, script
+from helpers.measured import MS, SECOND, lean_script, unhealed
 from helpers.tiers import cases
 from helpers.true_incidents import (
     agreement_with_reruns,
     disagreeing_views,
+    going_without_faults,
     miscounted_requests,
     results_that_steps_must_not_change,
     served_during_outages,
@@ -26,9 +27,9 @@ pytestmark = pytest.mark.slow
 
 RAFT = 'services=["raft"]'
 BROKER = 'services=["broker"]'
-SEEDS = cases(slow=[1, 2, 3, 4, 26], long=range(200, 240))
+SEEDS = cases(slow=[2, 3, 4, 26], long=[1, *range(200, 240)])
 QUORUM_LOST = "at 1s kill n1 n2 n3 for 3s\nat 1500ms skew n5 +1ms\nwait 1s"
-uncached = script.__wrapped__
+uncached = unhealed.__wrapped__
 
 
 def outages_of(result, service):
@@ -44,7 +45,7 @@ def commands(outage):
 
 @pytest.mark.parametrize("seed", SEEDS)
 def test_each_troubled_request_counts_once_and_all_views_agree(seed):
-    _, result = script(overlapping_script(seed), seed=seed)
+    _, result = lean_script(overlapping_script(seed), seed=seed)
     assert list(miscounted_requests(result)) == []
     assert list(served_during_outages(result)) == []
     assert list(disagreeing_views(result)) == []
@@ -53,15 +54,15 @@ def test_each_troubled_request_counts_once_and_all_views_agree(seed):
 @pytest.mark.parametrize("seed", SEEDS)
 def test_a_step_that_changes_nothing_changes_no_result(seed):
     text = overlapping_script(seed)
-    _, result = script(text, seed=seed)
-    _, variant = script(with_needless_step(text, seed), seed=seed)
+    _, result = lean_script(text, seed=seed)
+    _, variant = lean_script(with_needless_step(text, seed), seed=seed)
     assert results_that_steps_must_not_change(variant) == results_that_steps_must_not_change(result)
 
 
-@pytest.mark.parametrize("seeds", cases(slow=[range(1, 5)], long=[range(200, 240)]))
+@pytest.mark.parametrize("seeds", cases(slow=[range(2, 5)], long=[range(1, 5), range(200, 240)]))
 def test_nine_of_ten_outages_go_without_their_faults(seeds):
-    runs = [script(overlapping_script(seed), seed=seed) for seed in seeds]
-    verdicts = [goes for run, result in runs for _, goes, _ in agreement_with_reruns(run, result)]
+    runs = [lean_script(overlapping_script(seed), seed=seed) for seed in seeds]
+    verdicts = [goes for run, result in runs for goes in going_without_faults(run, result)]
     assert verdicts
     assert sum(verdicts) >= 0.9 * len(verdicts)
 
@@ -107,7 +108,7 @@ def test_blaming_the_latest_step_is_caught(monkeypatch):
 
 def test_an_outage_that_needs_two_kills_has_both_and_belongs_to_the_second():
     """With three replicas and a minimum ISR of two, one dead broker only delays writes until it is fenced."""
-    _, result = script("wait 1s\nkill n3\nwait 400ms\nkill n1\nwait 4s", BROKER)
+    _, result = unhealed("wait 1s\nkill n3\nwait 400ms\nkill n1\nwait 4s", BROKER)
     (outage,) = (outage for outage in outages_of(result, "broker") if outage.failed)
     assert commands(outage) == ["kill n3", "kill n1"]
     assert outage.trigger.fault.command == "kill n1"
@@ -116,13 +117,13 @@ def test_an_outage_that_needs_two_kills_has_both_and_belongs_to_the_second():
 
 @pytest.mark.parametrize("later", ["kill n4", "pause n4", "isolate n1", "slow n5 -- * 50ms", "load 2"])
 def test_a_lost_quorum_does_not_need_a_later_fault(later):
-    _, result = script(f"at 1s kill n1 n2 n3\nat 1300ms {later}\nwait 1s", RAFT)
+    _, result = unhealed(f"at 1s kill n1 n2 n3\nat 1300ms {later}\nwait 1s", RAFT)
     assert [commands(outage) for outage in outages_of(result, "raft")] == [["kill n1 n2 n3"]]
 
 
 def test_a_quorum_lost_to_a_partition_and_a_pause_does_not_need_a_later_shutdown():
     """The pause leaves two voters on each side."""
-    _, result = script("at 1s partition n1 n2 | *\nat 1100ms pause n3\nat 2s shut down n4\nwait 2s", RAFT)
+    _, result = unhealed("at 1s partition n1 n2 | *\nat 1100ms pause n3\nat 2s shut down n4\nwait 2s", RAFT)
     worst = worst_first(outages_of(result, "raft"))[0]
     assert [fault.verb for fault in worst.faults] == ["partition", "pause"]
 
@@ -130,21 +131,21 @@ def test_a_quorum_lost_to_a_partition_and_a_pause_does_not_need_a_later_shutdown
 def test_a_partition_alone_leaves_no_range_without_a_quorum():
     """Of three replicas, one side always has two."""
     steps = "use production\nat 1s partition n4 n1 app1 | *\nat 1900ms shut down n3\nwait 8s"
-    _, result = script(steps, 'services=["ring"]')
+    _, result = lean_script(steps, 'services=["ring"]')
     for_all_clients = [outage for outage in outages_of(result, "ring") if not outage.period.client]
     assert {tuple(fault.verb for fault in outage.faults) for outage in for_all_clients} == {("partition", "shut down")}
 
 
 def test_a_node_that_has_restarted_no_longer_ties_its_kill_to_an_outage():
     steps = "at 500ms kill n1 n2\nat 1s restart n1\nat 2s pause n1 n3 n4\nwait 1s"
-    _, result = script(steps, RAFT)
+    _, result = unhealed(steps, RAFT)
     assert commands(outages_of(result, "raft")[-1]) == ["pause n1 n3 n4"]
     kill, _ = result.overview.faults
     assert {part.places: part.until for part in kill.parts} == {(("n1",),): SECOND, (("n2",),): result.overview.until}
 
 
 def test_a_node_is_starting_from_its_restart_until_it_has_booted():
-    _, result = script("at 1s kill n1 for 500ms\nwait 1s", RAFT, "start_time=300ms")
+    _, result = unhealed("at 1s kill n1 for 500ms\nwait 1s", RAFT, "start_time=300ms")
     (kill,) = result.overview.faults
     times = [(part.is_starting, part.since, part.until) for part in kill.parts]
     assert times == [(False, SECOND, 1_500 * MS), (True, 1_500 * MS, 1_800 * MS)]
@@ -152,10 +153,10 @@ def test_a_node_is_starting_from_its_restart_until_it_has_booted():
 
 def test_a_slow_follower_delays_requests_only_because_two_others_are_gone():
     """A leader and two of its four followers form a quorum, so each of the three faults is necessary."""
-    leader = script("wait 1s", RAFT)[1].overview.end_states["raft"].leader_at(SECOND)
+    leader = unhealed("wait 1s", RAFT)[1].overview.end_states["raft"].leader_at(SECOND)
     slow, killed, paused, _ = (name for name in ("n1", "n2", "n3", "n4", "n5") if name != leader)
     faults = [f"kill {killed}", f"disk {slow} slow 120ms", f"pause {paused}"]
-    _, result = script("wait 1s\n" + "\nwait 100ms\n".join(faults) + "\nwait 3s", RAFT)
+    _, result = unhealed("wait 1s\n" + "\nwait 100ms\n".join(faults) + "\nwait 3s", RAFT)
     largest = max(result.overview.incidents["raft"].all, key=lambda incident: len(incident.slow))
     assert commands(largest) == faults
     (phase,) = largest.period.phases
@@ -164,15 +165,15 @@ def test_a_slow_follower_delays_requests_only_because_two_others_are_gone():
 
 
 def test_a_partitioned_leader_does_not_need_the_isolation_of_a_follower():
-    leader = script("wait 1s", RAFT)[1].overview.end_states["raft"].leader_at(SECOND)
+    leader = unhealed("wait 1s", RAFT)[1].overview.end_states["raft"].leader_at(SECOND)
     follower = "n2" if leader == "n1" else "n1"
-    _, result = script(f"at 1s isolate {follower}\nat 1400ms partition {follower} {leader} | *\nwait 2s", RAFT)
+    _, result = unhealed(f"at 1s isolate {follower}\nat 1400ms partition {follower} {leader} | *\nwait 2s", RAFT)
     assert [fault.verb for fault in worst_first(outages_of(result, "raft"))[0].faults] == ["partition"]
 
 
 def test_a_cut_between_two_missing_nodes_takes_nothing_from_a_quorum():
     steps = "at 1s partition n1 n4 | *\nat 1400ms pause n2\nat 1500ms cut n4 -- n1 n2 n3 n5\nwait 3s"
-    _, result = script(steps, BROKER, "broker.controllers=5")
+    _, result = unhealed(steps, BROKER, "broker.controllers=5")
     record = result.overview.incidents["broker"].all
     assert any(incident.work for incident in record)
     assert "cut" not in {fault.verb for incident in record for fault in incident.faults}
@@ -180,19 +181,19 @@ def test_a_cut_between_two_missing_nodes_takes_nothing_from_a_quorum():
 
 def test_blocked_commits_are_one_incident_whatever_their_causes():
     steps = "use production\nat 1050ms pause n1\nat 1100ms kill n2\nat 1550ms kill n5\nat 12890ms calm\nwait 12s"
-    _, result = script(steps, BROKER, seed=20)
+    _, result = unhealed(steps, BROKER, seed=20)
     assert len(result.figures["broker"].further_stoppages) > 1
     assert len([incident for incident in result.overview.incidents["broker"].all if incident.work]) == 1
 
 
 def test_a_crash_belongs_to_the_disk_fault_behind_it():
-    _, result = script("at 1s disk n1 n2 n3 fail\nat 1001ms skew n5 +1ms\nwait 2s", RAFT)
+    _, result = unhealed("at 1s disk n1 n2 n3 fail\nat 1001ms skew n5 +1ms\nwait 2s", RAFT)
     assert commands(outages_of(result, "raft")[-1]) == ["disk n1 n2 n3 fail"]
 
 
 @pytest.mark.parametrize("repeat", ["cut n1 -- n3", "partition n1 n2 app1 | *"])
 def test_cutting_what_is_already_cut_gets_no_impact(repeat):
-    _, result = script(f"at 1s partition n1 n2 app1 | *\nat 1500ms {repeat}\nwait 2s", 'services=["ring","raft"]')
+    _, result = unhealed(f"at 1s partition n1 n2 app1 | *\nat 1500ms {repeat}\nwait 2s", 'services=["ring","raft"]')
     _, first, second = incident.steps_of(result.overview)
     assert first.reactions["ring"].figures.stale_reads == len(result.overview.experiences["ring"].stale_at) > 0
     assert not second.impact.weight
@@ -200,7 +201,7 @@ def test_cutting_what_is_already_cut_gets_no_impact(repeat):
 
 def test_writes_that_queue_behind_a_blocked_partition_have_its_fault():
     steps = "use production\nat 2s power-loss n3\nat 3s add consumer\nwait 10s"
-    _, result = script(steps, 'services=["kafka"]', "nodes=4", "workload.rate=8")
+    _, result = unhealed(steps, 'services=["kafka"]', "nodes=4", "workload.rate=8")
     assert {tuple(commands(outage)) for outage in outages_of(result, "broker")} == {("power-loss n3",)}
 
 
@@ -215,7 +216,9 @@ def test_the_first_election_is_not_part_of_the_outage_after_a_kill():
 
 
 def test_a_request_belongs_to_the_first_outage_that_it_met():
-    _, result = script("at 1s kill n1 n2 n3\nat 2s restart n1\nat 2150ms kill n4\nat 4150ms restart n2\nwait 1s", RAFT)
+    _, result = unhealed(
+        "at 1s kill n1 n2 n3\nat 2s restart n1\nat 2150ms kill n4\nat 4150ms restart n2\nwait 1s", RAFT
+    )
     first, second = outages_of(result, "raft")
     assert any(request.ended > second.period.since for request in first.failed)
     assert all(request.began <= first.period.until for request in first.failed)
@@ -225,7 +228,7 @@ def test_a_request_belongs_to_the_first_outage_that_it_met():
 
 def test_a_request_that_was_stuck_before_an_outage_is_not_charged_to_it():
     """With four of five voters left, etcd still serves, and only the requests to the paused member hang."""
-    _, result = script("use production\nat 1s pause follower\nat 3s kill n1 n2 n3 n4 n5\nwait 8s", RAFT)
+    _, result = unhealed("use production\nat 1s pause follower\nat 3s kill n1 n2 n3 n4 n5\nwait 8s", RAFT)
     (outage,) = outages_of(result, "raft")
     earlier = [it for it in result.overview.incidents["raft"].all if not it.is_outage and it.failed]
     assert [fault.verb for incident in earlier for fault in incident.faults] == ["pause"]
@@ -234,20 +237,20 @@ def test_a_request_that_was_stuck_before_an_outage_is_not_charged_to_it():
 
 
 def test_packet_loss_is_one_degradation_and_no_outage():
-    _, result = script("wait 1s\nlose * -- * 40% for 3s\nwait 1s", RAFT)
+    _, result = unhealed("wait 1s\nlose * -- * 40% for 3s\nwait 1s", RAFT)
     (degradation,) = (it for it in result.overview.incidents["raft"].all if it.failed)
     assert not degradation.is_outage
     assert [fault.verb for fault in degradation.faults] == ["lose"]
 
 
 def test_a_headline_does_not_charge_an_overload_with_the_failures_of_an_earlier_outage():
-    _, result = script("at 1s kill n1 n2 n3 for 6s\nwait 3s\nload 20\nwait 300ms", RAFT, "capacity=60")
+    _, result = unhealed("at 1s kill n1 n2 n3 for 6s\nwait 3s\nload 20\nwait 300ms", RAFT, "capacity=60")
     assert result.figures["raft"].overloads
     assert result.figures["raft"].failed
     assert not ServiceImpact(result.overview, "raft", rises=()).is_due_to_overload
 
 
 def test_killing_a_dead_node_does_not_end_its_first_kill():
-    _, result = script("at 1s kill n1\nat 1500ms kill n1\nwait 1s", RAFT)
+    _, result = unhealed("at 1s kill n1\nat 1500ms kill n1\nwait 1s", RAFT)
     headings = [step_heading(step, result.overview.until) for step in incident.steps_of(result.overview)]
     assert headings[1:] == ["kill n1", "kill n1"]

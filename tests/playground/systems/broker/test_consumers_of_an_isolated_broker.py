@@ -1,6 +1,7 @@
 """Kafka's consumers can stay with an isolated broker for any time. That is lag, and breaks no guarantee."""
 
 import pytest
+from msgspec.structs import replace
 
 from algorithms.broker.client.fetcher import Fetcher
 from algorithms.broker.messages import MetadataRequest
@@ -24,7 +25,7 @@ pytestmark = pytest.mark.slow
 
 
 def scenario_of(lines: str) -> Scenario:
-    return read_file(f"{KAFKA}; {lines}".replace("; ", "\n"), "test.chaos")
+    return replace(read_file(f"{KAFKA}; {lines}".replace("; ", "\n"), "test.chaos"), is_lean=True)
 
 
 def failed_checks(run: Run) -> list[str]:

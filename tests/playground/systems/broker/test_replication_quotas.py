@@ -1,7 +1,7 @@
 """Throttles follow Kafka's replication quotas: they apply to each broker, and only to reassigned, lagging replicas."""
 
 import pytest
-from helpers.measured import MS, SECOND, script
+from helpers.measured import MS, SECOND, lean_script
 
 from algorithms.broker.quota import Quota
 from algorithms.broker.topics import TopicPartition
@@ -13,7 +13,7 @@ RATE = 2_000
 
 
 def run_of(*lines):
-    run, result = script("\n".join(lines))
+    run, result = lean_script("\n".join(lines))
     assert result.outcome == "pass"
     return run, result
 
@@ -39,17 +39,17 @@ def test_a_quota_is_an_average_over_at_least_one_second_and_forgets_after_eleven
     assert not quota.is_exceeded(1, 11 * SECOND)
 
 
-def moves_take(sources, targets, rates, cluster=PRODUCTION):
+def moves_take(sources, targets, rates, expected, cluster=PRODUCTION):
     """Move equal partitions, and return the time that this takes as a multiple of one partition's size over `RATE`."""
     numbers = range(len(sources))
-    lines = [cluster, "set nodes=4", "set workload.rate=1"]
+    lines = [cluster, "set nodes=4", "set workload.rate=1", "set consumers=0"]
     lines.append(f"topic create big --partitions {len(sources)} --replicas 1 --min-isr 1")
     lines += [f"reassign big/{number} {sources[number]}" for number in numbers]
     lines.append("wait 2s")
     lines += [f"produce big k {'x' * 200} --partition {number}" for number in numbers for _ in range(40)]
     lines.append("wait 2s")
     lines += [f"reassign big/{number} {targets[number]} --throttle {rates[number]}B/s" for number in numbers]
-    run, result = run_of(*lines, "wait 18s")
+    run, result = run_of(*lines, f"wait {5 * expected + 3}s")  # One partition takes about 5 s.
 
     size = lookup.leading_replica(run.session.world, "broker", TopicPartition("big", 0)).log.size
     (figures,) = result.figures.values()
@@ -70,12 +70,12 @@ def moves_take(sources, targets, rates, cluster=PRODUCTION):
     ],
 )
 def test_the_partitions_that_a_broker_sends_or_receives_share_its_quota(sources, targets, rates, expected):
-    assert moves_take(sources.split(), targets.split(), rates) == pytest.approx(expected, abs=0.35)
+    assert moves_take(sources.split(), targets.split(), rates, expected) == pytest.approx(expected, abs=0.35)
 
 
 @pytest.mark.slow
 def test_the_default_cluster_has_the_same_quotas():
-    assert moves_take(["n1"] * 2, ["n4"] * 2, [RATE] * 2, DEMO) == pytest.approx(2, abs=0.35)
+    assert moves_take(["n1"] * 2, ["n4"] * 2, [RATE] * 2, 2, DEMO) == pytest.approx(2, abs=0.35)
 
 
 @pytest.mark.slow
@@ -89,7 +89,7 @@ def test_a_replica_that_has_caught_up_is_not_throttled_though_producers_exceed_t
 def test_a_new_replica_that_is_in_sync_delays_no_producer():
     """The reassignment stays open while n4 is down, but n2 has long joined the ISR."""
     steps = ("at 5s kill n4 for 30s", "at 8s reassign orders/3 n4 n2 n1 --throttle 4kB/s", "wait 5s")
-    requests = requests_of(PRODUCTION, "set nodes=5", "set workload.rate=4", *steps)
+    requests = requests_of(PRODUCTION, "set nodes=5", "set workload.rate=4", "set consumers=0", *steps)
     later = [request.took for request in requests if 16 * SECOND < request.began < 34 * SECOND]
     assert max(later) < 100 * MS
 
@@ -97,10 +97,11 @@ def test_a_new_replica_that_is_in_sync_delays_no_producer():
 @pytest.mark.slow
 @pytest.mark.parametrize("cluster", [PRODUCTION, DEMO])
 def test_transfer_throttle_does_not_change_the_restart_of_a_broker(cluster):
-    load = (cluster, "set nodes=3", "set capacity=100", "set traffic=25")
-    steps = ("wait 2s", "shut down n2 for 10s", "wait 10s")
+    load = (cluster, "set nodes=3", "set capacity=100", "set traffic=25", "set consumers=0")
+    steps = ("wait 1s", "shut down n2 for 4s", "wait 10s" if cluster == PRODUCTION else "wait 4s")
     throttled = requests_of(*load, "set transfer_throttle=20", *steps)
     unthrottled = requests_of(*load, *steps)
+    assert {shortage.is_open for shortage in figures_of(*load, *steps).shortages} == {False}, "n2 has caught up."
     assert [request.took for request in throttled] == [request.took for request in unthrottled]
 
 

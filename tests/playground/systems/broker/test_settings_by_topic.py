@@ -1,7 +1,7 @@
 """A setting that a topic or a client has of its own means the same as one that the whole service has."""
 
 import pytest
-from helpers.measured import scenario_of
+from helpers.measured import lean_scenario
 
 from algorithms.units import SECOND
 from playground.health.unavailability import Work
@@ -9,6 +9,7 @@ from playground.runner.run import played
 
 CLICKS = """set services=["broker"]
 set nodes=4
+set topic.orders.partitions=1
 set topic.clicks.partitions=1
 set topic.clicks.replicas=2
 set topic.clicks.traffic=10
@@ -20,7 +21,7 @@ STRONG = ["acks=all", "acks=1; set topic.clicks.acks=all"]
 
 
 def result_of(text):
-    return played(scenario_of(text.replace("; ", "\n"))).result()
+    return played(lean_scenario(text.replace("; ", "\n"))).result()
 
 
 def held_back(result):

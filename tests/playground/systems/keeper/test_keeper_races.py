@@ -6,6 +6,7 @@ import pytest
 from helpers.races import FIXED, after_a_rest, choose, failed, keep_on_power_loss
 from helpers.tiers import cases
 
+from playground.experiments.sweeps.unmeasured import without_unused_meters
 from playground.nemesis.rounds import Rounds
 from playground.runner.run import Run
 from playground.scripts.files.scenario import read_scenario
@@ -33,7 +34,7 @@ def scenario(nodes=3, clients=2, settings="", steps="", workload=WORKLOAD, kinds
         duration = "3s"
         only = {kinds}
         fixed = {FIXED}"""
-    return read_scenario(text, "t", "t").with_profile("rounds")
+    return without_unused_meters(read_scenario(text, "t", "t").with_profile("rounds"))
 
 
 def stage(monkeypatch, race, kept):

@@ -5,6 +5,7 @@ from __future__ import annotations
 import pytest
 from helpers.races import FIXED, choose, failed, play_only
 
+from playground.experiments.sweeps.unmeasured import without_unused_meters
 from playground.nemesis.picker import Picker
 from playground.runner.run import Run
 from playground.scripts.files.scenario import read_scenario
@@ -33,7 +34,7 @@ def scenario(settings="", nodes=3, kinds=KINDS, steps=""):
         duration = "20s"
         only = {kinds}
         fixed = {FIXED}"""
-    return read_scenario(text, "t", "t").with_profile("rounds")
+    return without_unused_meters(read_scenario(text, "t", "t").with_profile("rounds"))
 
 
 def stage(monkeypatch, only=""):

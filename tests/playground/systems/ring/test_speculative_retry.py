@@ -3,7 +3,7 @@
 from collections import defaultdict
 
 import pytest
-from helpers.measured import MS, SECOND, scenario_of, script
+from helpers.measured import MS, SECOND, lean_scenario, scenario_of, unhealed
 
 from algorithms.machine import Send
 from algorithms.ring.messages import Fetch
@@ -12,11 +12,12 @@ from playground.io.errors import BadInput
 from playground.runner.run import Run
 
 HEADER = 'use production\nset services=["cassandra"]\nset workload.put=0'
+DECIDED_AFTER_HEALING = {"replicas-placed", "replicas-converge", "liveness"}
 
 
 def result_of(steps, *settings):
-    _, result = script("\n".join((HEADER, *(f"set {setting}" for setting in settings), steps)))
-    assert result.outcome == "pass"
+    _, result = unhealed("\n".join((HEADER, *(f"set {setting}" for setting in settings), steps)))
+    assert {check.name for check in result.checks if check.verdict != "pass"} <= DECIDED_AFTER_HEALING
     return result
 
 
@@ -83,9 +84,9 @@ def test_an_outage_of_such_reads_has_the_dead_replicas_as_its_cause():
 )
 def test_a_policy_costs_the_replicas_that_it_queries(policy, consistency, replicas):
     settings = ("nodes=5", "replication_factor=5", "capacity=200", "traffic=100")
-    result = result_of("wait 8s", *settings, f"speculative_retry={policy}", f"consistency={consistency}")
+    result = result_of("wait 5s", *settings, f"speculative_retry={policy}", f"consistency={consistency}")
     (experience,) = result.overview.experiences.values()
-    window = experience.load.window(2 * SECOND, 8 * SECOND)
+    window = experience.load.window(2 * SECOND, 5 * SECOND)
     work = sum(window.utilization.values()) / 100 * 200
     assert work / window.asked == pytest.approx(replicas, rel=0.12)
 
@@ -110,5 +111,5 @@ def test_a_coordinator_keeps_its_order_of_replicas_while_their_latencies_are_sim
             if type(effect) is Send and type(effect.message) is Fetch and effect.target != seen.node:
                 queried[seen.node].add(effect.target)
 
-    Run.of(scenario_of(f"{HEADER}\nwait 6s", *settings), observers=[observe]).play_to(5 * SECOND)
+    Run.of(lean_scenario(f"{HEADER}\nwait 6s", *settings), observers=[observe]).play_to(5 * SECOND)
     assert [len(replicas) for replicas in queried.values()] == [1, 1, 1]

@@ -9,6 +9,7 @@ from msgspec.structs import replace
 
 from algorithms.broker.commands import BeginTransaction, CommitTransaction, ProduceRecord, Transact
 from algorithms.machine import Ok
+from playground.experiments.sweeps.unmeasured import without_unused_meters
 from playground.runner.run import Run
 from playground.scripts.files.scenario import Scenario, read_scenario
 from playground.system_api.planted_bugs.catalogue import planted_bug
@@ -53,7 +54,7 @@ def scenario(steps: str = "wait 3s", workload: str = "") -> Scenario:
 def found(check: str, target: str, old: str, new: str, played: Scenario) -> str:
     bug = replace(planted_bug("late-marker-taken").mutation, target=f"algorithms.broker.{target}", old=old, new=new)
     with planted(bug):
-        return finding(check, played)
+        return finding(check, without_unused_meters(played))
 
 
 BUGS = {
@@ -175,7 +176,9 @@ def test_two_transactions_must_not_commit_with_the_same_input() -> None:
 
 @pytest.mark.parametrize("workload", ["", "stepwise = 50"])
 def test_correct_code_passes_when_the_coordinator_and_the_processor_restart(workload: str) -> None:
-    running = Run(scenario("wait 2s\nrestart coordinator(g)\nrestart c3\nwait 3s", workload), None)
+    running = Run(
+        without_unused_meters(scenario("wait 2s\nrestart coordinator(g)\nrestart c3\nwait 3s", workload)), None
+    )
     for _ in running.go_on():
         pass
     assert [each.detail for each in running.result().checks if each.held is False] == []

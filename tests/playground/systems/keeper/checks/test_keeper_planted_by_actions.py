@@ -6,6 +6,7 @@ from pathlib import Path
 
 import pytest
 
+from playground.experiments.sweeps.unmeasured import without_unused_meters
 from playground.runner.evidence import run_scenario as run
 from playground.scripts.files.scenario import load
 from playground.system_api.planted_bugs.mutation import Mutation, planted
@@ -130,7 +131,11 @@ def failures(steps: str, folder: Path) -> dict[str, str]:
     script = steps.replace("; ", "\nwait 100ms\n")
     path = folder / "steps.toml"
     path.write_text(f"title = 'Steps'\nsteps = '''\nwait 300ms\n{script}\nwait 200ms\n'''\n{CLUSTER}", encoding="utf-8")
-    checks = (each for each in run(load(str(path)), 1).checks if each.verdict == "fail" and each.name != "steps")
+    checks = (
+        each
+        for each in run(without_unused_meters(load(str(path))), 1).checks
+        if each.verdict == "fail" and each.name != "steps"
+    )
     return {each.name: " ".join(map(str, each.findings)) for each in checks}
 
 
@@ -306,7 +311,11 @@ UNCONFIRMED = "recipes.znodes:Confirmation.unsure", "self.search.search()", "pas
 )
 def test_a_correction_is_needed(text: str, target: str, old: str, new: str, check: str, tmp_path: Path) -> None:
     def failed() -> list[str]:
-        return [each.name for each in run(load(str(path)), 1).checks if each.verdict != "pass" and each.name != "steps"]
+        return [
+            each.name
+            for each in run(without_unused_meters(load(str(path))), 1).checks
+            if each.verdict != "pass" and each.name != "steps"
+        ]
 
     path = tmp_path / "late.toml"
     path.write_text(text, encoding="utf-8")

@@ -5,6 +5,7 @@ from __future__ import annotations
 import pytest
 
 from algorithms.machine import Rule
+from playground.experiments.sweeps.unmeasured import without_unused_meters
 from playground.runner.run import Run
 from playground.scripts.files.scenario import read_scenario
 from playground.system_api.planted_bugs.mutation import Mutation, planted
@@ -109,7 +110,7 @@ def scenario_text(run: str) -> str:
 
 
 def failures(run: str) -> dict[str, str]:
-    checks = Run(read_scenario(scenario_text(run), "t", "t")).play().result().checks
+    checks = Run(without_unused_meters(read_scenario(scenario_text(run), "t", "t"))).play().result().checks
     failed = (each for each in checks if each.verdict == "fail")
     return {each.name: " ".join(one.sentence for one in each.findings) for each in failed}
 
