@@ -16,6 +16,7 @@ from playground.scripts.steps import Script
 from playground.system_api import system_of
 
 NOT_CHECKED = "The final checks have not run, so the verdict is that of the dashboard's live checks."
+ONLY_TOTALS = "The session was too long for a timeline, so this report has only its totals."
 UNNAMED_CHECK = "live-check"
 """Stands for the check of a violation that a plug-in's watcher reports only as a sentence."""
 
@@ -39,8 +40,14 @@ def _violated(recorder: LiveRecorder) -> Iterator[CheckResult]:
             yield replace(check, name=name, service=service.name, rule=f"{system_of(service.kind).name}.{check.name}")
 
 
-def whole_record(recorder: LiveRecorder, checks: tuple[CheckResult, ...], stats: Stats, digest: str) -> RunRecord:
-    """Return what the report of a replay would have, apart from the results of the final checks."""
+def whole_record(
+    recorder: LiveRecorder, checks: tuple[CheckResult, ...], stats: Stats, digest: str, most_requests: int
+) -> RunRecord:
+    """Return what the report of a replay would have, apart from the results of the final checks.
+
+    Beyond `most_requests`, it has the totals but no timeline. That would take long to build, and its counts would be
+    wrong once the meters have dropped old requests.
+    """
     session = recorder.session
     spec = session.spec
     world = session.world
@@ -70,8 +77,12 @@ def whole_record(recorder: LiveRecorder, checks: tuple[CheckResult, ...], stats:
     if not is_simulated(spec):  # The meters miss many requests of programs and real clients.
         return result
 
-    measured = record_so_far(recorder, [service.name for service in spec.services])
+    if not recorder.has_all_requests(most_requests):
+        result = replace(result, figures=recorder.totals(), warnings=(*result.warnings, ONLY_TOTALS))
+    else:
+        measured = record_so_far(recorder, [service.name for service in spec.services])
+        result = replace(result, figures=measured.figures, overview=measured.overview)
     no_steps = Script(session, (), scenario.where, ())
     account = account_of(scenario, no_steps, recorder.given_commands(), world.now)
-    in_vain = 0 if stats.operations_ok else unserved(measured.figures.values(), (), world.now)
-    return replace(result, overview=measured.overview, figures=measured.figures, account=account, unserved=in_vain)
+    in_vain = 0 if stats.operations_ok else unserved(result.figures.values(), (), world.now)
+    return replace(result, account=account, unserved=in_vain)

@@ -111,6 +111,11 @@ class Measurement:
 
     # ------------------------------------------------------------ snapshots
 
+    @property
+    def request_count(self) -> int:
+        """The number of requests that are kept."""
+        return len(self._requests)
+
     def hold(self, now: int) -> None:
         """Freeze the `experience` here. Otherwise the requests after the final healing would flatter the service."""
         self._held = self._snapshot(now)

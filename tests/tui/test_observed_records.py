@@ -23,6 +23,7 @@ from playground.debugger.saved_runs.saving import origin_of
 from playground.io.errors import BadInput
 from playground.io.folders import state_folder
 from playground.live_report import archive
+from playground.meters.recorder import live as live_recorder
 from playground.runner.expectations import expectations_for_replay
 from playground.scripts.files.scenario import load
 from tui.dialogs.waiting import Waiting
@@ -113,6 +114,22 @@ def test_every_branch_of_a_random_session_has_the_record_of_its_replay(seed, mon
     assert len(run.branches.all) == 3
     for branch in run.branches.all:
         assert_same_record(branch.recording(seed), branch.observed)
+
+
+@pytest.mark.slow
+def test_once_old_requests_are_dropped_the_report_has_the_true_totals_and_no_timeline(monkeypatch):
+    monkeypatch.setattr(live_recorder, "MAX_REQUESTS", 10)
+    run = ready_cluster_run(cluster(["raft"]), 1, Pace(1.0))
+    run.do("kill leader")
+    run.run_to(run.now + 2_000 * MS)
+    run.close()
+    recording = run.session.recording()
+
+    (report,) = decoded(observed_origin(recording, run.observed, None).report)
+    (whole_report,) = decoded(origin_of(recording).report)
+    assert "report" not in report
+    assert report["figures"]["raft"]["requests"] > 10
+    assert report["figures"] == whole_report["figures"]
 
 
 @pytest.mark.slow

@@ -154,10 +154,10 @@ class Saving:
             script = replace(script, left_at=branch.steps_until)
         return Origin(this_release(), notes=tuple(SavedNote(*note) for note in branch.captions), script=script)
 
-    def record(self, recording: Recording, branch: Branch | None = None) -> Path:
+    def record(self, recording: Recording, branch: Branch | None = None, among: int = 1) -> Path:
         """Save the recipe, script and notes of a branch (default: the current one). Return the path. Raises BadInput.
 
-        This also registers the write of the rest of the record.
+        This also registers the write of the rest of the record. `among` is the number of branches that are being saved.
         """
         from playground.debugger.saved_runs import is_observed, with_script
 
@@ -168,7 +168,7 @@ class Saving:
 
         candidates = filter(None, (None if self._has_crashed else run.observed, branch.observed))
         observed = next((candidate for candidate in candidates if is_observed(recording, candidate)), None)
-        work = partial(_add_results, path, recording, origin, self.expectations(), observed)
+        work = partial(_add_results, path, recording, origin, self.expectations(), observed, among)
         self._writes.results.setdefault(path, _Write(work, is_quick=observed is not None))
         return path
 
@@ -315,7 +315,8 @@ class Saving:
         is_from_link = IN_BROWSER and branches.scenario is None and bool(branches.current.interventions)
         if not is_from_link and not any(branch.typed for branch in branches.all):
             return []
-        paths = (self.record(recording_of(run, branch), branch) for branch in (branches.current, *branches.all))
+        in_order = dict.fromkeys((branches.current, *branches.all))
+        paths = (self.record(recording_of(run, branch), branch, among=len(in_order)) for branch in in_order)
         return list(dict.fromkeys(paths))
 
     def _register_notes(self, subject: str) -> list[_Write]:
@@ -422,12 +423,17 @@ def _next_steps(path: str, is_walkthrough: bool) -> Iterator[str]:
 
 
 def _add_results(
-    path: Path, recording: Recording, source: Origin, expect: Expectations | None, observed: ObservedRun | None
+    path: Path,
+    recording: Recording,
+    source: Origin,
+    expect: Expectations | None,
+    observed: ObservedRun | None,
+    branches: int,
 ) -> _Saved:
     from playground.debugger.saved_runs import add_observed_record, is_observed, keep_with_record
 
     if observed is not None and is_observed(recording, observed):  # The run may have advanced since a failed attempt.
-        add_observed_record(path, recording, source, observed, expect)
+        add_observed_record(path, recording, source, observed, expect, branches)
     else:
         path = keep_with_record(recording, source=source, expect=expect)
     return _Saved(saved(path, f"saved: {path}"))

@@ -11,6 +11,9 @@ from playground.language import write_condition
 from playground.live_report import ObservedRun, failed_live_checks, whole_record
 from playground.scripts.files import Expectations
 
+MOST_REQUESTS = 10_000
+"""The most requests for which one save builds timelines, in all branches together. They take about half a second."""
+
 
 def is_observed(recording: Recording, run: ObservedRun) -> bool:
     """Return whether the run stands at the very end of the recording."""
@@ -21,14 +24,17 @@ def is_observed(recording: Recording, run: ObservedRun) -> bool:
     return history_of(session.interventions) == history_of(recording.interventions)
 
 
-def observed_origin(recording: Recording, run: ObservedRun, expect: Expectations | None) -> Origin:
-    """Return the record of a run that `is_observed`. `expect` has what its scenario accepts."""
+def observed_origin(recording: Recording, run: ObservedRun, expect: Expectations | None, branches: int = 1) -> Origin:
+    """Return the record of a run that `is_observed`, and is saved as one of so many `branches`.
+
+    `expect` has what its scenario accepts.
+    """
     recorder, archive = run
     expect = only_allowing(expect or Expectations(), recording)
     checks = failed_live_checks(recorder, expect.may_fail)
     checkpoints = archive.checkpoints.up_to(recording.until)
     stats = archive.statistics.stats(recorder, archive.operations)
-    result = whole_record(recorder, checks, stats, checkpoints[-1].digest)
+    result = whole_record(recorder, checks, stats, checkpoints[-1].digest, MOST_REQUESTS // branches)
     files, libraries = fingerprint_of(recording.spec)
     return Origin(
         this_release(),
@@ -44,8 +50,9 @@ def observed_origin(recording: Recording, run: ObservedRun, expect: Expectations
 
 
 def add_observed_record(
-    path: Path, recording: Recording, source: Origin, run: ObservedRun, expect: Expectations | None
+    path: Path, recording: Recording, source: Origin, run: ObservedRun, expect: Expectations | None, branches: int
 ) -> None:
     """Add the record to a file of `keep_recording` with this `source`, unless it has one. Raises BadInput."""
     if not has_events(path):
-        replace_record(path, recording, with_script(observed_origin(recording, run, expect), source, recording))
+        origin = observed_origin(recording, run, expect, branches)
+        replace_record(path, recording, with_script(origin, source, recording))

@@ -82,6 +82,11 @@ class LiveService(ServiceRecorder):
         for key in list(self.meter.stale_keys)[-count:]:
             self.harm.trace_stale_read(key, turn.node, turn.at)
 
+    def with_known_harm(self, figures: ServiceFigures) -> ServiceFigures:
+        """Add the lost writes and the stale reads that are known so far, and the servers' metrics."""
+        figures = replace(figures, lost_writes=self.lost_writes(), stale_reads=self.stale_reads())
+        return self.with_server_metrics(figures)
+
     def stale_reads(self, earlier: int = 0) -> int | None:
         """Count the stale reads beyond the `earlier` ones. Return None instead of a 0 that proves nothing."""
         count = self.harm.stale - earlier
@@ -133,6 +138,13 @@ class LiveRecorder(Recorder[LiveService]):
 
     def figures_of(self, service: str, experience: Experience) -> ServiceFigures:
         """Return a service's metrics, with the lost writes and the stale reads that are known so far."""
-        own = self.services[service]
-        figures = replace(experience.figures, lost_writes=own.lost_writes(), stale_reads=own.stale_reads())
-        return own.with_server_metrics(figures)
+        return self.services[service].with_known_harm(experience.figures)
+
+    def totals(self) -> dict[str, ServiceFigures]:
+        """Return the metrics that need no single requests, and so cover a run of any length at little cost."""
+        return {name: own.with_known_harm(own.meter.figures(self.until)) for name, own in self.services.items()}
+
+    def has_all_requests(self, most: int) -> bool:
+        """Return whether no request has been dropped, and the services have at most so many together."""
+        counts = [service.measurement.request_count for service in self.services.values()]
+        return sum(counts) <= most and max(counts, default=0) < MAX_REQUESTS
