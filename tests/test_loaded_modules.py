@@ -19,13 +19,13 @@ CLUSTER = COMMAND_LINE | packages(
     "checks cluster config health language meters migrations narration nemesis record scripts system_api systems text"
 )
 RUN = CLUSTER | packages("report runner")
-SCREEN = CLUSTER | packages("debugger") | {"asyncio", "textual"}
+SCREEN = CLUSTER | packages("debugger live_report") | {"asyncio", "textual"}
 OF_A_RUN = {"lark", "msgspec", "rich"}
 SLOW_LIBRARIES = OF_A_RUN | {"asyncio", "markdown_it", "multiprocessing", "pygments", "sqlite3", "textual", "trio"}
 OF_LATER_KEYS = {f"tui.screens.{name}" for name in ("causes", "comparison", "help", "lesson", "library", "palette")}
 BY_NEED = """cli.sweep cli.harness checks.histories.reader checks.histories.edn nemesis.injector
 systems.broker.checks.invariants systems.keeper.checks.checker systems.ring.checks.invariants
-systems.broker.state.lag_causes"""
+systems.broker.state.lag_causes live_report.snapshot"""
 """Modules that only other commands, random faults, lagging consumers or the verdict on another system need."""
 
 

@@ -40,7 +40,7 @@ async def test_the_key_s_and_share_keep_digests_and_what_was_typed(tmp_path):
     assert b"leader" in origin.events.content("")
     assert read_line(line).origin.digest == origin.digest
     first, *_, last = playground("replay", file).out.splitlines()
-    assert first.endswith("its verdict: pass")
+    assert "its verdict: pass" in first
     assert last == f"digest {origin.digest}"
 
 

@@ -17,7 +17,6 @@ from playground.debugger.sharing import (
     depends_on_whole_run,
     history_of,
     in_order,
-    needs_trial,
     placed_steps,
     script_along,
 )
@@ -102,6 +101,8 @@ class Draft(NamedTuple):
     @property
     def needs_trial(self) -> bool:
         """Whether only a run of its steps can tell what they must accept in order to pass."""
+        from playground.debugger.sharing import needs_trial  # The first screen does not need the runner.
+
         has_requests = any(command.is_request for command in self.recording.interventions)
         return needs_trial(self.recording, has_pending_requests=has_requests and not self.has_all_outcomes)
 

@@ -197,7 +197,7 @@ from playground.io import run_limits
 run_limits.MEMORY = 64 * 2**20
 handler = "kept = []\\ndef on_echo(self, m): self.kept.append(b'x' * {}); super().on_echo(m)"
 for size in (10**6, 1):
-    test = scenario("echo", subclass("Echo", handler.format(size)), "rate=500,time=500ms")
+    test = scenario("echo", subclass("Echo", handler.format(size)), "rate=500,time=4s")
     print(failures(verdict(test)).get("no-crash"))
 """
 
